@@ -15,6 +15,7 @@ import { formatCosts, measureCost, type Cost } from '../support/costs.js';
 import { useQuickTime } from '../support/run/quick-time.js';
 import { createBackupWorld, useFolder } from '../support/worlds/backup-world.js';
 import { createWorld, TEST_IMAGE } from '../support/worlds/ensemble-world.js';
+import { createLockWorld, enqueue } from '../support/worlds/lock-world.js';
 
 useFakeHostPorts();
 useQuickTime();
@@ -84,6 +85,19 @@ async function measureDelivery(targets: string, labels: Readonly<Record<string, 
   return measureCost(world, line);
 }
 
+/** Measures a command on three members, with a held lock, a free one, a leader and two registered containers. */
+async function measureInspection(command: string, flag: '--cluster' | '--connect' = '--cluster'): Promise<Cost> {
+  const lockWorld = await createLockWorld();
+  const { engine, members, znodes, connect } = lockWorld;
+  const world = { engine, zooKeeper: members, znodes };
+  for (const path of ['/held', '/free', '/election']) znodes.put(path);
+  await enqueue(await lockWorld.client('web-1', SERVICE_LABELS), '/held');
+  await enqueue(await lockWorld.client('web-2', SERVICE_LABELS), '/election', 'latch-');
+  await measureCost(world, `${AGENT_ONCE} --cluster zk`);
+  expect(znodes.tree.paths.filter((path) => path.startsWith('/docker/web/'))).toHaveLength(2);
+  return measureCost(world, `${command} ${flag} ${flag === '--cluster' ? 'zk' : connect}`);
+}
+
 const SCENARIOS: Readonly<Record<string, () => Promise<Cost>>> = {
   'cluster up, three new members': () => measureLast('cluster up zk'),
   'cluster up, nothing to do': () => measureLast('cluster up zk', 'cluster up zk', 'cluster up zk'),
@@ -94,6 +108,12 @@ const SCENARIOS: Readonly<Record<string, () => Promise<Cost>>> = {
   'cluster down': () => measureLast('cluster up zk', 'cluster down zk'),
   'cluster backup --no-verify': measureBackup,
   'doctor, a server with its data': measureDoctor,
+  'lock inspect --cluster': () => measureInspection('lock inspect /held'),
+  'lock inspect --cluster, a free lock': () => measureInspection('lock inspect /free'),
+  'lock inspect --connect': () => measureInspection('lock inspect /held', '--connect'),
+  'leader inspect --cluster': () => measureInspection('leader inspect /election'),
+  'session ls --cluster': () => measureInspection('session ls'),
+  'containers ls --cluster': () => measureInspection('containers ls'),
   'containers agent --once, 200 containers': measureAgent,
   'config sync, one changed file': () => measureDelivery('--target web-1:/app.env'),
   'config sync, into a replica': () => measureDelivery('--service web --path /app.env', REPLICA_LABELS),

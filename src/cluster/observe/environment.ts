@@ -65,9 +65,11 @@ export async function readAccess(
 ): Promise<Access> {
   const observed = await observe(engine, name);
   const { servers } = parseConnectString((await readAddresses(engine, observed)).ZKD_CONNECT);
-  if (!usesTls(observed.record)) return { servers };
+  // On a swarm, too, each member publishes its port on its own host, and not through the routing mesh.
+  const access = { servers, directServers: servers };
+  if (!usesTls(observed.record)) return access;
   const explicitTls = await readExplicitTls?.();
-  return { servers, tls: explicitTls ?? (await requireKeys(engine, observed)).tls };
+  return { ...access, tls: explicitTls ?? (await requireKeys(engine, observed)).tls };
 }
 
 /**

@@ -23,6 +23,7 @@ import {
   type Address,
 } from '../../zookeeper/index.js';
 import type { AccessOptions, Platform } from '../access/index.js';
+import { EarlySearch } from './early-search.js';
 import type { DistinctServer } from './find-servers.js';
 import { SilentServers } from './silent-servers.js';
 import { withTlsDiagnosis } from './tls-mismatch.js';
@@ -37,6 +38,8 @@ export interface Access extends Omit<SessionOptions, 'signal' | 'onOutage'> {
   readonly name?: string;
   /** Names the variable or the file in which the servers' containers allow four-letter words. */
   readonly whitelistSource?: string;
+  /** The addresses that each belong to one container, according to the engine. */
+  readonly directServers?: readonly ServerAddress[];
 }
 
 interface Network {
@@ -56,6 +59,7 @@ export class Connection {
   readonly #network: Network;
   readonly #probe: FourLetterProbe;
   readonly #silentServers = new SilentServers();
+  readonly #earlySearch = new EarlySearch();
   readonly #probeSessions = new WorkPool(1);
 
   constructor(access: Access, network: Network) {
@@ -136,11 +140,23 @@ export class Connection {
   };
 
   /** Resolves every address of each name, and returns the distinct servers behind them. Opens no session. */
-  async findServers(signal?: AbortSignal): Promise<DistinctServer[]> {
+  findServers(signal?: AbortSignal): Promise<DistinctServer[]> {
+    return this.#earlySearch.take() ?? this.#searchServers(signal);
+  }
+
+  /** Starts the work of the next {@link findServers}, so that it runs while a session opens. */
+  startFindingServers(signal: AbortSignal): void {
+    this.#earlySearch.keep(this.#searchServers(signal));
+  }
+
+  async #searchServers(signal: AbortSignal | undefined): Promise<DistinctServer[]> {
     const { findServers } = await import('./find-servers.js');
+    const { tunnel, directServers = [] } = this.#access;
+    const directNames = directServers.map(formatServer);
     return findServers(this.addresses, {
       probe: this.probe,
       resolveHost: this.#resolveHost,
+      isDirect: (address) => tunnel?.leadsTo !== undefined || directNames.includes(formatServer(address)),
       signal,
     });
   }

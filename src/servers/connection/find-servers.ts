@@ -30,6 +30,8 @@ export interface DistinctServer {
 export interface ServerSearch {
   readonly probe: FourLetterProbe;
   readonly resolveHost: (host: string) => Promise<string[]>;
+  /** Selects the addresses that are known to be neither a balancer nor a second name of another such address. */
+  readonly isDirect?: (address: Address) => boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -96,6 +98,10 @@ const isBalanced = ({ samples }: Endpoint): boolean => countSwitches(samples) >=
 const hasCounter = ({ samples }: Endpoint): boolean => samples.some((sample) => counterOf(sample) !== undefined);
 
 async function probeEndpoints(configured: Address, search: ServerSearch): Promise<Endpoint[]> {
+  if (search.isDirect?.(configured)) {
+    const sample = await takeSample(configured, SHORT_PROBE_TIMEOUT_MS, search);
+    return [{ configured, address: configured, socket: formatServer(configured), samples: [sample] }];
+  }
   const resolved = isIP(configured.host) ? [] : await search.resolveHost(configured.host);
   // DNS servers rotate their results, so they are sorted.
   const ips = [...new Set(resolved)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
@@ -137,7 +143,6 @@ async function takeSeries(address: Address, first: StatusSample, search: ServerS
   const startedAt = performance.now();
   const samples = [first];
   const hasEnoughSamples = (): boolean => {
-    if (address.tunnel?.leadsTo) return true;
     const failure = samples.at(-1)?.failure;
     if (failure === 'silent') return hasWaitedEnough(samples);
     // A balancer closes the connection if it has picked a server that is down.
@@ -187,7 +192,7 @@ async function isKnown(endpoint: Endpoint, known: readonly Endpoint[], search: S
  * counter that the other reports.
  */
 async function isSameServer(a: Endpoint, b: Endpoint, search: ServerSearch): Promise<boolean> {
-  if (a.address.tunnel?.leadsTo) return false;
+  if ([a, b].every(({ configured }) => search.isDirect?.(configured))) return false;
   const areComparable = [a, b].every((endpoint) => hasCounter(endpoint) && !isBalanced(endpoint));
   const responsesOf = ({ samples }: Endpoint): StatusSample[] => samples.filter(({ status }) => status);
   if (!areComparable || !couldBeOneServer(responsesOf(a), responsesOf(b))) return false;

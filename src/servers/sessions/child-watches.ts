@@ -5,14 +5,8 @@
  */
 import { loadServerInspector, type DistinctServer } from '../connection/index.js';
 import { adviseWhitelist, findListingWarning, Metrics, parseConnections } from '../../zookeeper/index.js';
-import {
-  completeReport,
-  readOwners,
-  type LookupContext,
-  type Owners,
-  type SessionReport,
-  type SessionlessLookupContext,
-} from './lookup.js';
+import { completeReport, readOwners, type Owners, type SessionReport } from './lookup.js';
+import type { LookupContext, SessionlessLookupContext } from './lookup-context.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
 

@@ -33,33 +33,38 @@ export interface ClientSearch extends Pick<InspectorOptions, 'queryEngine' | 'wa
 
 /**
  * Searches the place where the servers run for clients with these IP addresses, and for the containers with these ids.
- * Returns undefined if that place is unavailable.
+ * Returns undefined if that place is unavailable. The engine lists its containers without waiting for the addresses.
  */
 export async function findClients(
   { connection, queryEngine, warn }: ClientSearch,
-  addresses: ReadonlySet<string>,
+  addresses: ReadonlySet<string> | Promise<ReadonlySet<string>>,
   ids: ReadonlySet<string | null | undefined> = new Set(),
 ): Promise<Clients | undefined> {
-  const kubernetes = await connection.platform?.findClientPods?.([...addresses]);
-  if (kubernetes instanceof Unavailable) {
-    warn(`Cannot identify the clients' pods: ${kubernetes.reason}`);
-    return undefined;
-  }
-  if (kubernetes) return { containers: [], gateways: [], kubernetes };
-  const isClient = (container: ClientContainer): boolean =>
-    ids.has(container.id) || container.addresses.some((address) => addresses.has(address));
-  return queryEngine((engine) => readClients(engine, isClient));
+  const kubernetes = await connection.platform?.findClientPods?.([...(await addresses)]);
+  if (kubernetes) return toPodClients(kubernetes, warn);
+  return queryEngine(async (engine) => {
+    const [summaries, ips] = await Promise.all([engine.listContainers({}), addresses]);
+    const isClient = (container: ClientContainer): boolean =>
+      ids.has(container.id) || container.addresses.some((address) => ips.has(address));
+    return readClients(engine, summaries, isClient);
+  });
+}
+
+function toPodClients(kubernetes: ClientPods | Unavailable, warn: ClientSearch['warn']): Clients | undefined {
+  if (!(kubernetes instanceof Unavailable)) return { containers: [], gateways: [], kubernetes };
+  warn(`Cannot identify the clients' pods: ${kubernetes.reason}`);
+  return undefined;
 }
 
 /**
- * Reads all containers of the engine. The start time is read only for containers that `isOfInterest` selects, because
+ * Describes the listed containers. The start time is read only for containers that `isOfInterest` selects, because
  * it takes another request for each.
  */
-export async function readClients(
+async function readClients(
   engine: Engine,
+  summaries: readonly ContainerSummary[],
   isOfInterest: (container: ClientContainer) => boolean,
 ): Promise<Clients> {
-  const summaries = await engine.listContainers({});
   const containers = new Map(summaries.map((summary) => [summary.id, toClient(summary)]));
   await forEachConcurrently(
     [...containers.values()].filter(isOfInterest).map(({ id }) => id),

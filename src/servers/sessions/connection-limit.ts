@@ -3,7 +3,7 @@ import { loadServerInspector } from '../connection/index.js';
 import { hasReason } from '../../errors.js';
 import { parsePairs, parseConnections, type Address } from '../../zookeeper/index.js';
 import { hostOf } from './identify-owner.js';
-import type { SessionlessLookupContext } from './lookup.js';
+import type { SessionlessLookupContext } from './lookup-context.js';
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 const PROBE_TIMEOUT_MS = 1000;

@@ -13,14 +13,9 @@ export {
 export { watchedPathsOf, type SessionEntry } from './list-sessions.js';
 export type { DeclaredOwner, Owner } from './owner.js';
 export { type SessionsView } from './read-sessions.js';
-export {
-  readOwners,
-  reportSessions,
-  type SessionlessLookupContext,
-  type LookupContext,
-  type Owners,
-  type SessionReport,
-} from './lookup.js';
+export { readOwners, readOwnersOf, reportSessions, type Owners, type SessionReport } from './lookup.js';
+export type { LookupContext, SessionlessLookupContext } from './lookup-context.js';
+export { checkServers } from './session-queries.js';
 export { readServerSessionData, buildSessionReport, type ServerSessionData } from './child-watches.js';
 export { mayExceedConnectionLimit } from './connection-limit.js';
 export { measureSessions, type SessionActivity } from './measure-sessions.js';

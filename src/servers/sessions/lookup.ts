@@ -1,31 +1,14 @@
 /** Finds the owners of sessions: queries every server for its connections, and the engine for its containers. */
-import {
-  describeBalancer,
-  loadServerInspector,
-  type DistinctServer,
-  type ConnectedSession,
-  type InspectorOptions,
-} from '../connection/index.js';
 import { hasReason } from '../../errors.js';
-import {
-  canDumpBeSlow,
-  findListingWarning,
-  KEEPER_WHITELIST_KEY,
-  Metrics,
-  WHITELIST_KEY,
-  type FourLetterProbe,
-} from '../../zookeeper/index.js';
 import { findClients, type Clients } from './clients.js';
 import { hostOf, identifyOwner } from './identify-owner.js';
 import { listSessions, type SessionEntry } from './list-sessions.js';
+import type { LookupContext, SessionlessLookupContext } from './lookup-context.js';
 import type { DeclaredOwner, Owner } from './owner.js';
 import { readDeclarations } from './read-declarations.js';
-import { readSessions, type SessionsView } from './read-sessions.js';
-import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
-import { rememberIdentities } from './remember-identities.js';
-
-/** How long to wait for a member that does not respond. */
-const PROBE_TIMEOUT_MS = 2000;
+import type { SessionsView } from './read-sessions.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { readAllSessions, readSomeSessions } from './session-queries.js';
 
 /** The owners of all sessions. */
 export interface Owners {
@@ -34,18 +17,6 @@ export interface Owners {
   readonly clients: Clients | undefined;
   readonly of: (session: string | null, declared: DeclaredOwner | null) => Owner;
 }
-
-/** What is needed to look up who owns a session, a lock or a znode. */
-export interface LookupContext extends ConnectedSession, InspectorOptions {
-  readonly signal: AbortSignal;
-  /** Called if the result is incomplete, because something could not be read. */
-  readonly onPartial: () => void;
-  /** Called, besides a warning, before a request that can block a server. */
-  readonly onBlockingRequest?: () => void;
-}
-
-/** The part of a lookup context that is available without a session. */
-export type SessionlessLookupContext = Omit<LookupContext, 'session'>;
 
 /**
  * Reads the owners of all sessions. `declared` has what clients wrote about themselves. The containers that they name
@@ -56,57 +27,37 @@ export async function readOwners(
   declared: readonly (DeclaredOwner | null)[],
   withWatches = false,
 ): Promise<Owners> {
-  const { connection, signal, warn } = lookup;
-  const { ServerInspector } = await loadServerInspector();
-  const { probe, probeAnyServer } = new ServerInspector(connection, lookup);
-  const probes = { probe, probeAnyServer, identifyServers: rememberIdentities(connection) };
-  const servers = await connection.findServers(signal);
-  await warnAboutDump(servers, probeAnyServer, lookup);
-  const view = await readSessions(servers, probes, {
-    timeoutMs: PROBE_TIMEOUT_MS,
-    signal,
-    withWatches,
-    now: () => Date.now(),
-  });
-  for (const name of view.balancers ?? []) warn(describeBalancer(name, 'all connections, or their members'));
-  if (areSeveralEnsembles(servers))
-    warn('The servers are not one ensemble: run "zkd doctor" to see which belong together');
-  const rejecting = view.failures.filter(({ isRejected }) => isRejected).map(({ server }) => server);
-  const remedy = view.isKeeper
-    ? KEEPER_WHITELIST_KEY
-    : `${connection.whitelistSource ?? WHITELIST_KEY}, or pass --admin-url`;
-  if (rejecting.length > 0)
-    warn(
-      `The addresses of clients are unknown, because "cons" is not allowed on ${rejecting.join(', ')}: add conf, cons and dump to ${remedy}`,
-    );
-  const addresses = new Set(Array.from(view.connections.values(), ({ address }) => hostOf(address)));
+  const view = await readAllSessions(lookup, withWatches);
   const ids = new Set(declared.map((owner) => owner?.container));
-  const clients = await findClients(lookup, addresses, ids);
+  const clients = await findClients(lookup, addressesOf([...view.connections.keys()], view), ids);
   return { view, clients, of: (session, declaration) => identifyOwner(session, declaration, view, clients) };
 }
 
-/** Warns if `dump` can block the servers. All of them have the same ephemeral znodes, so one is queried. */
-async function warnAboutDump(
-  servers: readonly DistinctServer[],
-  probe: FourLetterProbe,
-  { signal, warn, onBlockingRequest }: SessionlessLookupContext,
-): Promise<void> {
-  const server = servers.find(({ znodes = null }) => canDumpBeSlow(znodes));
-  if (!server) return;
-  const metrics = await Metrics.read(() =>
-    probe(server.address, 'mntr', { timeoutMs: PROBE_TIMEOUT_MS, signal }),
-  ).catch(ignoreError('The number of ephemeral znodes is needed only for a warning'));
-  const warning = findListingWarning('dump', [metrics]);
-  if (warning === undefined) return;
-  warn(warning);
-  onBlockingRequest?.();
+/** The session of a znode, and what its client has written about itself. */
+interface OwnedNode {
+  readonly session: string | null;
+  readonly declared: DeclaredOwner | null;
 }
 
-function areSeveralEnsembles(servers: readonly DistinctServer[]): boolean {
-  const responsive = servers.filter(({ states }) => states.length > 0);
-  const hasSeveral = responsive.length > 1 || responsive.some(({ isBalanced }) => isBalanced);
-  const leaders = servers.filter(({ states, isBalanced }) => !isBalanced && states.join() === 'leader');
-  return leaders.length > 1 || (hasSeveral && servers.some(({ states }) => states.includes('standalone')));
+/**
+ * Reads the owners of these znodes only. The connections and the containers are listed after the znodes were read, so
+ * an owner is never missing because it is newer than a list.
+ */
+export async function readOwnersOf(
+  lookup: SessionlessLookupContext,
+  nodes: readonly OwnedNode[],
+): Promise<Owners['of']> {
+  const sessions = nodes.flatMap(({ session }) => session ?? []);
+  const containers = new Set(nodes.map(({ declared }) => declared?.container));
+  const reading = readSomeSessions(lookup, sessions);
+  const addresses = reading.then((view) => addressesOf(sessions, view));
+  const [view, clients] = await Promise.all([reading, findClients(lookup, addresses, containers), addresses]);
+  return (session, declared) => identifyOwner(session, declared, view, clients);
+}
+
+function addressesOf(sessions: readonly string[], view: SessionsView): Set<string> {
+  const connections = sessions.flatMap((session) => view.connections.get(session) ?? []);
+  return new Set(connections.map(({ address }) => hostOf(address)));
 }
 
 export interface SessionReport {

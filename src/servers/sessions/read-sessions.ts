@@ -46,6 +46,8 @@ export interface ReadSessionsOptions {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
   readonly withWatches?: boolean;
+  /** Leaves out `dump`, so the view has neither ephemeral znodes nor the sessions without a connection. */
+  readonly onlyConnections?: boolean;
   readonly now: () => number;
 }
 
@@ -69,12 +71,14 @@ async function queryServer(
   probes: Probes,
   options: ReadSessionsOptions,
 ): Promise<ServerResponses> {
-  const { timeoutMs, signal, withWatches } = options;
+  const { timeoutMs, signal, withWatches, onlyConnections } = options;
   const probe = server.isBalanced ? probes.probeAnyServer : probes.probe;
-  const query = (word: string): Promise<ProbeResult> =>
-    probe(server.address, word, { timeoutMs, signal }).catch((error: unknown) =>
+  const query = async (word: string): Promise<ProbeResult> => {
+    if (onlyConnections && word !== 'cons') return new Error('it was not queried');
+    return probe(server.address, word, { timeoutMs, signal }).catch((error: unknown) =>
       error instanceof Error ? error : new Error(messageOf(error)),
     );
+  };
   if (server.isBalanced) return { server, ...(await queryBalancer(query)) };
   const cons = await query('cons');
   if (hasReason(cons, 'silent')) return { server, cons, dump: cons, wchc: cons };

@@ -2,7 +2,7 @@
 import { dataDocument, renderHex } from '../../cli/render/znode.js';
 import { messageOf } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { readDeclaration, readOwners, type LookupContext } from '../../servers/sessions/index.js';
+import { readDeclaration, readOwnersOf, type LookupContext } from '../../servers/sessions/index.js';
 import { decompress } from '../../znodes/index.js';
 import { checkPath, formatAclEntry, type NodeData } from '../../zookeeper/index.js';
 import { ChangeCounter, poll, type FeedContext } from './feed.js';
@@ -20,8 +20,8 @@ async function describeNode(path: string, read: NodeData, lookup: LookupContext,
   const isSecret = isHiddenNow || isDataHidden(read);
   const declaration = isSecret ? null : readDeclaration(data);
   const findOwner = async (sessionId: string) => {
-    const owners = await readOwners(lookup, [declaration]);
-    return owners.of(sessionId, declaration);
+    const ownerOf = await readOwnersOf(lookup, [{ session: sessionId, declared: declaration }]);
+    return ownerOf(sessionId, declaration);
   };
   return {
     stat,

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
+import type { FourLetterProbe, ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { clients, ownerIn, useLockClients, world } from '../../support/fixtures/lock-clients.js';
 import { enqueue, withoutAges } from '../../support/worlds/lock-world.js';
 
@@ -7,6 +8,7 @@ useLockClients();
 
 const time = expect.stringMatching(/^\d{4}-\d\d-\d\dT[\d:.]+Z$/) as string;
 const age = expect.any(Number) as number;
+const withWords = (probe: FourLetterProbe) => Object.assign(probe, { roundTrip: world.members.probe.roundTrip });
 
 describe('lock inspect', () => {
   it('reports a missing znode as a free lock only with --missing-ok', async () => {
@@ -30,6 +32,32 @@ describe('lock inspect', () => {
     expect(await world.run('lock:ls', ['/config/shop'])).toMatchObject({ exitCode: 9 });
     await world.run('znode:create', ['/configured', '--acl', 'auth::cdrwa'], asOps);
     expect(await world.run('lock:inspect', [])).toMatchObject({ exitCode: 9 });
+  });
+
+  it('identifies a holder that has connected while the servers were already being queried', async () => {
+    const words: string[] = [];
+    const queryServer = withWords((address, word, options) => {
+      words.push(word);
+      return world.members.probe(address, word, options);
+    });
+    const onSession = (session: ZooKeeperSession) => {
+      const listChildren = session.children.bind(session);
+      session.children = async (path) => {
+        await expect.poll(() => words).toContain('srvr');
+        await enqueue(await world.client('latecomer'), '/locks/job');
+        return listChildren(path);
+      };
+    };
+    const { document } = await world.json('lock:inspect', ['/locks/job'], { queryServer, onSession });
+    expect(document).toMatchObject({ lock: { holders: [{ owner: ownerIn('latecomer') }] } });
+  });
+
+  it('warns that a lock may be free on only one of several separate servers', async () => {
+    const queryServer = withWords(
+      async ({ port }) => `Zookeeper version: 3.9.3\nReceived: ${port}\nMode: standalone\n`,
+    );
+    const { stderr } = await world.run('lock:inspect', ['/locks/free'], { queryServer });
+    expect(stderr).toContain('The servers are not one ensemble');
   });
 
   it('returns the documented JSON fields', async () => {

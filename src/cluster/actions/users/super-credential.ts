@@ -26,7 +26,8 @@ export async function readSuperUserAccess(engine: Engine, name: string): Promise
     // Another server may take the port of a member that stops, so no server is contacted until the engine responds.
     return access ?? { servers: [] };
   };
-  return { ...(await read()), isSuperUser: true, refresh };
+  const current = await read();
+  return { ...current, directServers: current.servers, isSuperUser: true, refresh };
 }
 
 async function readCurrentAccess(

@@ -1,6 +1,12 @@
 /** Reads the state of a lock or an election: its holders and its waiters. */
 import { messageOf, ZkdError } from '../../../errors.js';
-import { readDeclaration, type DeclaredOwner, type Owner } from '../../../servers/sessions/index.js';
+import {
+  readDeclaration,
+  readOwnersOf,
+  type DeclaredOwner,
+  type LookupContext,
+  type Owner,
+} from '../../../servers/sessions/index.js';
 import { compareSequence, parentPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import {
@@ -27,6 +33,11 @@ const now = (): number => Date.now();
 /** Returns what the owner of a contender has written about itself. */
 export const declarationOf = ({ data }: QueuedNode): DeclaredOwner | null =>
   data === null ? null : readDeclaration(Buffer.from(data));
+
+export function readContenderOwners(lookup: LookupContext, contenders: readonly QueuedNode[]): Promise<OwnerOf> {
+  const nodes = contenders.map((contender) => ({ session: contender.session, declared: declarationOf(contender) }));
+  return readOwnersOf(lookup, nodes);
+}
 
 export const withOwner =
   (ownerOf: OwnerOf) =>

@@ -1,18 +1,19 @@
 /** Reads locks and elections, and adds the owners of their contenders. */
-import { readOwners, type LookupContext, type Owner } from '../../../servers/sessions/index.js';
+import { checkServers, type LookupContext, type Owner } from '../../../servers/sessions/index.js';
 import type { SessionSource } from '../../../zookeeper/index.js';
 import { contenderName, type Contender, type QueuedNode } from './contender.js';
 import { findElections, findLocks } from './find-locks.js';
 import { buildWaitGraph, sessionsOf, type WaitGraph } from './graph.js';
 import { readHolders } from './holders.js';
 import {
-  declarationOf,
   inspectElection,
   inspectLock,
   addElectionOwners,
   addLockOwners,
   withOwner,
   unusedLock,
+  readContenderOwners,
+  type OwnerOf,
 } from './inspect.js';
 import { watchHolder } from './watch-holder.js';
 import { hasReason, ZkdError } from '../../../errors.js';
@@ -22,10 +23,13 @@ export interface GraphResult extends WaitGraph {
   readonly owners: Readonly<Record<string, Owner>>;
 }
 
-async function lookUpOwners(lookup: LookupContext, nodes: readonly (QueuedNode | null)[]) {
-  const declarations = nodes.map((node) => node && declarationOf(node));
-  const owners = await readOwners(lookup, declarations);
-  return owners.of;
+async function lookUpOwners(lookup: LookupContext, nodes: readonly (QueuedNode | null)[]): Promise<OwnerOf> {
+  const contenders = nodes.filter((node) => node !== null);
+  if (contenders.length > 0) return readContenderOwners(lookup, contenders);
+  await checkServers(lookup);
+  return () => {
+    throw new TypeError('There is no contender that could have an owner');
+  };
 }
 
 function reportDenied({ warn, onPartial }: LookupContext, denied: readonly string[], topic: string): void {
