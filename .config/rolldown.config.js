@@ -27,10 +27,10 @@ const loadedByName = [
 ];
 
 /**
- * Modules that dockerode and docker-modem load eagerly, but that zkd never calls: BuildKit sessions, an ssh client, and
- * archives of folders.
+ * Modules that dockerode and docker-modem load eagerly, but that zkd never calls: BuildKit sessions, an ssh client,
+ * archives of folders, and input without an upgraded connection.
  */
-const UNUSED = /^(\.\/(session|buildkit|ssh)|tar-fs|@balena\/dockerignore)$/;
+const UNUSED = /^(\.\/(session|buildkit|ssh|http_duplex)|tar-fs|@balena\/dockerignore)$/;
 const withoutUnused = {
   name: 'without-unused',
   // The filters keep the bundler from calling the handlers for each of a thousand files.

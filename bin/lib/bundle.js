@@ -17,7 +17,7 @@ const COMMON_FILES = {
     'src/runtime/async/pause.ts',
     'src/runtime/process/listen-to-signals.ts',
     'src/cli/input/account-variables.ts',
-    'first-use:node:.+',
+    'first-use:(node:.+|https)',
   ],
   processes: [
     'src/runtime/process/process-tree.ts',
@@ -46,6 +46,9 @@ const COMMON_FILES = {
   'server-rules': ['src/runtime/text/log-time.ts', 'src/runtime/crash-loop.ts'],
   client: ['src/zookeeper/session/connect.ts'],
   protocol: ['src/zookeeper/protocol/open-protocol-client.ts'],
+  engine: ['src/engine/index.ts', 'src/runtime/process/own-container.ts', 'src/runtime/text/versions.ts'],
+  // A client of a managed ensemble needs only its addresses, and not the code that changes ensembles.
+  'find-ensemble': ['src/cluster/observe/(environment|select|address-owners|app-containers).ts'],
 };
 const groups = Object.entries(COMMON_FILES).map(([name, paths], index) => ({
   name,

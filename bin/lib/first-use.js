@@ -2,11 +2,13 @@
 import { basename, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Node's modules that take milliseconds to load. Only the imports of zkd and oclif are delayed. */
+/** Node's modules that take milliseconds to load. Only the imports of zkd, oclif and docker-modem are delayed. */
 const NODE_MODULES = [
+  'https',
   'node:child_process',
   'node:crypto',
   'node:dns/promises',
+  'node:https',
   'node:perf_hooks',
   'node:readline',
   'node:tls',
@@ -20,8 +22,14 @@ const COMMAND_TABLE = './commands.json';
 /** Modules of zkd that many commands import through an index, but never call. They have no side effects. */
 const RARELY_CALLED = [
   'src/applications/',
+  'src/cluster/',
+  'src/engine/docker/ssh.ts',
   'src/runtime/streams/tar.ts',
   'src/servers/access/',
+  'src/servers/log-streams/',
+  'src/servers/server-log/',
+  'src/servers/sessions/',
+  'src/services/recipes/hold/acquire.ts',
   'src/znodes/',
   'src/zookeeper/files/',
 ].map((path) => fileURLToPath(new URL(`../../${path}`, import.meta.url)));
@@ -35,7 +43,7 @@ const fileOf = (id) => `library-${basename(id, '.json')}.js`;
 
 function isDelayed(id, importer) {
   if (importer.endsWith('.ts')) return NODE_MODULES.includes(id) || id === COMMAND_TABLE;
-  return /node_modules[\\/]@oclif[\\/]core[\\/]/.test(importer);
+  return /node_modules[\\/](@oclif[\\/]core|docker-modem)[\\/]/.test(importer);
 }
 
 /**

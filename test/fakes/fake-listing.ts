@@ -1,5 +1,5 @@
 /** Simulates the script with which zkd looks for deleted files in a running member. */
-import { PROGRESS_FILE } from '../../src/cluster/model/progress.js';
+import { PROGRESS_FILE } from '../../src/cluster/model/names.js';
 import type { FakeEngine } from './fake-engine.js';
 import { isListing } from './intercepted-engine.js';
 

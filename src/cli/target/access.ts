@@ -70,7 +70,7 @@ async function readAddressAccess(
 }
 
 async function readEnsembleAccess({ tls }: Target, cluster: string, context: AccessContext): Promise<Access> {
-  const { readAccess } = await import('../../cluster/index.js');
+  const { readAccess } = await import('./managed.js');
   const engine = await context.engine();
   const access = await readAccess(engine, cluster, tls && (() => loadTls(tls, context.env)));
   const hasOwnKeys = access.tls !== undefined && tls === undefined;

@@ -19,7 +19,7 @@ export async function findOwners(
   choice: EndpointOptions,
   context: CommandContext,
 ): Promise<AddressOwner[]> {
-  const loading = import('../../cluster/index.js');
+  const loading = import('./managed.js');
   const search = async (engine: Engine): Promise<AddressOwner[]> => (await loading).findAddressOwners(engine, servers);
   return (await queryOptionalEngine(choice, context, search)) ?? [];
 }

@@ -18,7 +18,7 @@ export async function findServingEnsemble(
   if (target.kind === 'ensemble') return target.cluster;
   if (!mayBeOnEngine(target)) return undefined;
   const { servers } = target.connect;
-  const { findAddressOwners } = await import('../../cluster/index.js');
+  const { findAddressOwners } = await import('./managed.js');
   const owners = getEngine ? await findAddressOwners(await getEngine(), servers) : await context.findOwners(servers);
   return owners.length === 1 ? owners[0]?.name : undefined;
 }
@@ -69,7 +69,7 @@ async function confirmNamedCluster(target: Target, context: TargetContext): Prom
   if (target.kind !== 'addresses' || !mayBeOnEngine(target)) return undefined;
   const { namedCluster, connect } = target;
   if (namedCluster === undefined) return undefined;
-  const { readAccess } = await import('../../cluster/index.js');
+  const { readAccess } = await import('./managed.js');
   const access = await context
     .engine()
     .then((engine) => readAccess(engine, namedCluster))

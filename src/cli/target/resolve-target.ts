@@ -108,7 +108,7 @@ export async function chooseEnsemble(
   context: TargetContext,
   requiresExplicitName = false,
 ): Promise<string> {
-  const { selectCluster } = await import('../../cluster/index.js');
+  const { selectCluster } = await import('./managed.js');
   const { prompt, env } = context;
   const request = { argument, flag: cluster, isFlagExplicit: isExplicit('cluster'), prompt, requiresExplicitName };
   try {

@@ -161,6 +161,7 @@ export const TLS_FILE = {
   zkCli: '/conf/zkcli.cfg',
 } as const;
 export const MYID_FILE = '/data/myid';
+export const PROGRESS_FILE = '/conf/zkd-progress';
 /** The marker file that allows a server to start without data for the first time. The server removes it. */
 export const INITIALIZE_FILE = '/datalog/initialize';
 /** The files for `--log-level`. On a swarm, a file's name becomes part of a config's name of at most 64 characters. */

@@ -6,9 +6,9 @@ import { newerFormatError, parseStoredObject } from '../../runtime/stored-format
 import { isNewBeginning } from '../../zookeeper/files/index.js';
 import { epochOf } from '../../zookeeper/index.js';
 import { memberIds } from './members.js';
+import { PROGRESS_FILE } from './names.js';
 import type { EnsembleRecord } from './record.js';
 
-export const PROGRESS_FILE = '/conf/zkd-progress';
 const VERSION = 1;
 const ZXID = /^0x[0-9a-f]{1,16}$/;
 

@@ -144,8 +144,12 @@ function hashName(algorithm: string): string | undefined {
 }
 
 /** Returns the Node.js name of the hash algorithm with which servers check passwords. */
-export const digestAlgorithm = (set: Readonly<Record<string, string>>): string =>
-  hashName(set[`zookeeper.${DIGEST_KEY}`] ?? set[DIGEST_KEY] ?? DEFAULT_DIGEST) ?? DEFAULT_DIGEST;
+export function digestAlgorithm(set: Readonly<Record<string, string>>): string {
+  const configured = set[`zookeeper.${DIGEST_KEY}`] ?? set[DIGEST_KEY];
+  // Every command on an ensemble gets here, and checking a name would load node:crypto.
+  if (configured === undefined) return DEFAULT_DIGEST;
+  return hashName(configured) ?? DEFAULT_DIGEST;
+}
 
 /** Returns why a setting cannot take effect with this value, or undefined. */
 export function findValueProblem(key: string, value: string): string | undefined {

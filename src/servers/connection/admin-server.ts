@@ -5,7 +5,7 @@
  * A mismatch cannot be detected while the client port is at its connection limit.
  */
 import http from 'node:http';
-import https from 'node:https';
+import { Agent as HttpsAgent, get as httpsGet } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import type { Address, ServerStatus, Tunnel } from '../../zookeeper/index.js';
@@ -35,7 +35,7 @@ function routeThrough(tunnel: Tunnel, agent: http.Agent): void {
   agent.createConnection = (options) => {
     const socket = tunnel.connect({ host: options.host ?? '', port: Number(options.port) });
     const withSocket = { ...options, socket };
-    return agent instanceof https.Agent ? createConnection(withSocket) : socket;
+    return agent instanceof HttpsAgent ? createConnection(withSocket) : socket;
   };
 }
 
@@ -47,7 +47,7 @@ export class AdminServer {
   #isOtherServer = false;
 
   constructor(private readonly target: AdminTarget) {
-    const { Agent } = target.url.protocol === 'https:' ? https : http;
+    const Agent = target.url.protocol === 'https:' ? HttpsAgent : http.Agent;
     this.#agent = new Agent({ keepAlive: true, maxSockets: 1 });
     const { tunnel } = target.server;
     if (tunnel) routeThrough(tunnel, this.#agent);
@@ -120,8 +120,8 @@ export class AdminServer {
       ...(url.hostname === server.name && { hostname: server.host, headers: { host: url.host } }),
     };
     return new Promise((resolve, reject) => {
-      const transport = url.protocol === 'https:' ? https : http;
-      const request = transport.get(address, options, resolve);
+      const get = url.protocol === 'https:' ? httpsGet : http.get;
+      const request = get(address, options, resolve);
       request.on('error', reject);
       request.on('socket', () => {
         if (!request.reusedSocket) this.#connectionCount += 1;

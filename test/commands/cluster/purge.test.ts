@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { emptyProgress, formatProgress, PROGRESS_FILE } from '../../../src/cluster/model/progress.js';
+import { PROGRESS_FILE } from '../../../src/cluster/model/names.js';
+import { emptyProgress, formatProgress } from '../../../src/cluster/model/progress.js';
 import { observe } from '../../../src/cluster/observe/observe.js';
 import type { PurgeResult } from '../../../src/operations/disk/index.js';
 import { simulateListings } from '../../fakes/fake-listing.js';

@@ -9,6 +9,7 @@ import type { Engine } from '../../../engine/index.js';
 import { epochOf, formatHex, isTransaction } from '../../../zookeeper/index.js';
 import { isStandalone } from '../../model/members.js';
 import { quorumOf, isVoter } from '../../../servers/health/index.js';
+import { PROGRESS_FILE } from '../../model/names.js';
 import {
   committedZxid,
   emptyProgress,
@@ -18,7 +19,6 @@ import {
   isSuperseded,
   latestProgress,
   needsRecovery,
-  PROGRESS_FILE,
   REFRESH_INTERVAL_MS,
   type Loss,
   type MemberProgress,

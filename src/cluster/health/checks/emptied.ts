@@ -3,14 +3,8 @@ import { settleAll } from '../../../runtime/async/settle-all.js';
 import { epochOf } from '../../../zookeeper/index.js';
 import { desiredMembers } from '../../model/members.js';
 import { quorumOf } from '../../../servers/health/index.js';
-import { INITIALIZE_FILE } from '../../model/names.js';
-import {
-  isSuperseded,
-  latestProgress,
-  PROGRESS_FILE,
-  type MemberProgress,
-  type Progress,
-} from '../../model/progress.js';
+import { INITIALIZE_FILE, PROGRESS_FILE } from '../../model/names.js';
+import { isSuperseded, latestProgress, type MemberProgress, type Progress } from '../../model/progress.js';
 import type { EnsembleRecord } from '../../model/record.js';
 import type { StoredFiles } from '../../observe/files/stored-files.js';
 

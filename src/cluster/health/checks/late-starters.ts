@@ -4,10 +4,10 @@
  * can be trusted.
  */
 import type { Engine } from '../../../engine/index.js';
-import { containerName } from '../../model/names.js';
+import { containerName, PROGRESS_FILE } from '../../model/names.js';
 import { desiredMembers } from '../../model/members.js';
 import { quorumOf } from '../../../servers/health/index.js';
-import { committedZxid, latestProgress, PROGRESS_FILE, type Progress } from '../../model/progress.js';
+import { committedZxid, latestProgress, type Progress } from '../../model/progress.js';
 import type { EnsembleRecord } from '../../model/record.js';
 import type { ObservedEnsemble } from '../../observe/observe.js';
 import { topologyOf } from '../../topology/topology-of.js';

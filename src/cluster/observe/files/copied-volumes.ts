@@ -9,8 +9,7 @@ import {
   isUnlabelled,
   VOLUMES_FOLDER,
 } from '../../model/adoption.js';
-import { clusterOfVolume, parseVolumeName, type VolumeKind } from '../../model/names.js';
-import { PROGRESS_FILE } from '../../model/progress.js';
+import { clusterOfVolume, parseVolumeName, type VolumeKind, PROGRESS_FILE } from '../../model/names.js';
 import { RECORD_FILE } from '../../model/record-file.js';
 import { requireAccessContainer, withAccessContainer } from './volume-access.js';
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { PROGRESS_FILE, type Progress } from '../../../../src/cluster/model/progress.js';
+import { PROGRESS_FILE } from '../../../../src/cluster/model/names.js';
+import type { Progress } from '../../../../src/cluster/model/progress.js';
 import { missingFiles, type RunningFiles } from '../../../../src/cluster/observe/files/running-files.js';
 import { simulateListings } from '../../../fakes/fake-listing.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';

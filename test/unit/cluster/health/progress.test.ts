@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { formatLog } from '../../../../src/zookeeper/files/transaction-log.js';
+import { PROGRESS_FILE } from '../../../../src/cluster/model/names.js';
 import {
   formatProgress,
   isMinorUpdate,
-  PROGRESS_FILE,
   type MemberProgress,
   type Progress,
 } from '../../../../src/cluster/model/progress.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { findBackupMembers, readStatus } from '../../../../../src/cluster/index.js';
 import { issueUser } from '../../../../../src/cluster/member/certificates.js';
-import { PROGRESS_FILE } from '../../../../../src/cluster/model/progress.js';
+import { PROGRESS_FILE } from '../../../../../src/cluster/model/names.js';
 import { dataOf, putData } from '../../../../fakes/fake-data.js';
 import { useFakeHostPorts } from '../../../../fakes/fake-host-ports.js';
 import { isListing } from '../../../../fakes/intercepted-engine.js';

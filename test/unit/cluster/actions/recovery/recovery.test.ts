@@ -1,7 +1,8 @@
 /** `up --accept-data-loss` on fakes. On real servers: test/e2e/cluster/recovery.test.ts. */
 import { describe, expect, it } from 'vitest';
 import { bringUp, readStatus, UP_WITH_STORED_SETTINGS, type UpContext } from '../../../../../src/cluster/index.js';
-import { emptyProgress, PROGRESS_FILE } from '../../../../../src/cluster/model/progress.js';
+import { PROGRESS_FILE } from '../../../../../src/cluster/model/names.js';
+import { emptyProgress } from '../../../../../src/cluster/model/progress.js';
 import { observe } from '../../../../../src/cluster/observe/observe.js';
 import { describeCurrentProcess } from '../../../../../src/cluster/observe/process-owner.js';
 import { dataOf, LOG, SNAPSHOT } from '../../../../fakes/fake-data.js';
