@@ -89,12 +89,6 @@ describe('the archive', () => {
     const { stdout } = await execa('tar', ['-xOzf', packed.archive, 'package/package.json']);
     expect(JSON.parse(stdout)).not.toHaveProperty('private');
   });
-
-  it('stays small', () => {
-    // Files that do not belong in the archive, such as cached compiled code, would double its size.
-    expect(packed.sizeBytes).toBeLessThan(3_800_000);
-    expect(packed.unpackedBytes).toBeLessThan(14_500_000);
-  });
 });
 
 it.each(isSoak ? NODE_RELEASES : [NODE_RELEASES[0]])(

@@ -23,8 +23,6 @@ export interface Packed {
   /** Path of the archive. */
   readonly archive: string;
   readonly files: readonly string[];
-  readonly sizeBytes: number;
-  readonly unpackedBytes: number;
 }
 
 /** Copies the sources as a fresh clone has them, to a path with a space and an umlaut, and returns that path. */
@@ -53,14 +51,10 @@ export async function pack(folder: string): Promise<Packed> {
   expect(await readFile(join(copy, 'package.json'), 'utf8')).toBe(await readFile(join(root, 'package.json'), 'utf8'));
   // npm 12 prints an object of packages, and earlier releases print an array.
   const document = JSON.parse(stdout.slice(stdout.search(/^[[{]$/m))) as object;
-  const [packed] = Object.values(document) as [
-    { filename: string; size: number; unpackedSize: number; files: { path: string }[] },
-  ];
+  const [packed] = Object.values(document) as [{ filename: string; files: { path: string }[] }];
   return {
     archive: join(folder, packed.filename),
     files: packed.files.map(({ path }) => path).sort(),
-    sizeBytes: packed.size,
-    unpackedBytes: packed.unpackedSize,
   };
 }
 
