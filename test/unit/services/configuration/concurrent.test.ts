@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { changeKeys } from '../../../../src/services/configuration/index.js';
 import {
   changeText,
@@ -91,6 +91,22 @@ describe('concurrent writers and readers', () => {
     const outcomes = await Promise.allSettled(applies.map((run) => run()));
     expect(outcomes.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
     expect(outcomes.find(({ status }) => status === 'rejected')).toMatchObject({ reason: { code: 'conflict' } });
+  });
+
+  it('cannot empty a key while another client adds a key below it, which would turn it into a folder', async () => {
+    const { open, change, read } = await createConfigurationWorld();
+    await change({ 'app/b': 'old' });
+    const session = await open();
+    vi.spyOn(session, 'transact').mockImplementationOnce(async (steps) => {
+      // A new child does not change the version of its parent, so the planned steps would still succeed.
+      await change({ 'app/b.c': 'new' });
+      return session.transact(steps);
+    });
+    await expect(changeText(session, { 'app/b': '' })).rejects.toMatchObject({
+      code: 'conflict',
+      details: { reason: 'not-empty', key: 'app/b' },
+    });
+    expect(await read()).toEqual({ 'app/b': 'old', 'app/b.c': 'new' });
   });
 
   it('let a read of many keys finish, however often one of them changes', async () => {

@@ -223,7 +223,9 @@ describe('an ensemble that was not pruned', () => {
 });
 
 describe('a change that was killed while its record was saved', () => {
-  it.each([3, 4, 5, 6])('survives a prune once up has finished it: before change %i', async (point) => {
+  const KILL_POINTS = [3, 4, 5, 6];
+
+  async function killBeforeChange(point: number): Promise<World> {
     const world = await worldAfter({ size: 3 });
     await new Promise<void>((resolve) => {
       let changes = 0;
@@ -238,6 +240,19 @@ describe('a change that was killed while its record was saved', () => {
         { ...contextOf(world), engine },
       );
     });
+    return world;
+  }
+
+  it.each(KILL_POINTS)('survives a prune once down has finished it: before change %i', async (point) => {
+    const world = await killBeforeChange(point);
+    await world.down();
+    await pruneSettings(world);
+    await world.up(OPTIONS);
+    expect((await recordOf(world)).settings.heapBytes).toBe(heapBytes);
+  });
+
+  it.each(KILL_POINTS)('survives a prune once up has finished it: before change %i', async (point) => {
+    const world = await killBeforeChange(point);
     await world.up(OPTIONS);
     expect(await world.inventory()).not.toContain('volume zkd-zk-settings-0');
     await prune(world);
