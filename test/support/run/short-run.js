@@ -33,7 +33,10 @@ const WITH_OTHER_PROGRAMS = [
   'unit/workflows',
 ];
 
-/** The fast tests that each take over 7 s of CPU time on a 2 GHz Xeon, except for the model of Zab. */
+/**
+ * The fast tests that each take over 7 s of CPU time on a 2 GHz Xeon. The model of Zab, `bystander` and
+ * `target-precedence` are never listed, because they guard against lost data and changes to the wrong target.
+ */
 const SLOW = [
   'commands/changes',
   'commands/cluster/shared/lost-hosts',
@@ -43,7 +46,6 @@ const SLOW = [
   'commands/containers/shared/service-drill',
   'commands/failed-engine-calls',
   'commands/released-runbook',
-  'commands/target-precedence',
   'commands/variable-errors',
   'unit/cluster/actions/recovery/rescue',
   'unit/cluster/actions/up/concurrency',
