@@ -61,7 +61,7 @@ export class LogChain {
 
   #findFaultBefore(next: Transaction, snapshots: readonly bigint[] | undefined): LogFault | undefined {
     const { zxid: last } = this;
-    if (last === undefined) return this.#suspectedFault;
+    if (last === undefined) return this.#suspectedFault ?? findRestoreFault(last, next);
     const suspected = this.#suspectedFault;
     const isLogIntact = suspected?.kind !== 'loss';
     const predecessor = this.committed?.predecessorOf(next.zxid);
@@ -111,9 +111,11 @@ export class LogChain {
   }
 }
 
-function findRestoreFault(last: bigint, next: Transaction): LogFault | undefined {
+/** Reports a restore that starts with `next`. There is no `last` if the restore needed a snapshot, but no log. */
+function findRestoreFault(last: bigint | undefined, next: Transaction): LogFault | undefined {
   if (!isRestoreStart(next)) return undefined;
   const when = `${formatHex(next.zxid)} (${new Date(next.timeMs).toISOString()})`;
-  const message = `the data was restored or rescued at ${when}, which discarded any changes after ${formatHex(last)}`;
+  const state = last === undefined ? 'the restored state' : formatHex(last);
+  const message = `the data was restored or rescued at ${when}, which discarded any changes after ${state}`;
   return { kind: 'restore', message };
 }

@@ -139,6 +139,13 @@ describe("one server's logs", () => {
     expect(await read(source)).toBe(expected);
   });
 
+  it('show a restore that needed only a snapshot, and therefore kept no earlier log', async () => {
+    const { name, content } = createRestoreLog(9, [], timeOf('9.1'));
+    const source = server(snapshot('1.2'), { [name]: content }, log('10.1'));
+    expect(await read(source)).toBe('restore 9.1 10.1');
+    expect(await read(ensemble('10.1', source))).toBe('restore 9.1 10.1');
+  });
+
   it('do not cover the period that an earlier restore discarded', async () => {
     const { name, content } = createRestoreLog(9, [], timeOf('9.1'));
     const source = member(log('1.1 1.2'), { [name]: content }, log('10.1'));
