@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, writeSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { defineConfig } from 'vitest/config';
+import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { DEFAULT_SOCKET, selectEndpoint } from '../bin/lib/engine/endpoint.js';
 import { createListRecorder, FailedFilesReporter } from '../test/support/run/failed-files.js';
@@ -41,6 +41,23 @@ const missing = findMissingGroups({ isShortRun: part === 'short' });
 // Lists the skipped groups after the report of vitest.
 process.once('exit', () => writeSync(process.stdout.fd, describeMissing(missing)));
 
+/** The key of a cached module covers its path and its text, but not these files, which say how it is transformed. */
+const TRANSFORM_FILES = [
+  '.config/programs-as-text.js',
+  '.config/vitest.config.ts',
+  'src/ui/page/tsconfig.json',
+  'test/tsconfig.json',
+  'tsconfig.json',
+];
+const transformSettings = TRANSFORM_FILES.map((file) => readFileSync(`${root}${file}`, 'utf8')).join();
+/** All projects register this one function, so that the keys do not depend on which projects run. */
+const getTransformSettings = (): string => transformSettings;
+const moduleCacheKey: Plugin = {
+  name: 'module-cache-key',
+  configureVitest: (context) => context.experimental_defineCacheKeyGenerator(getTransformSettings),
+};
+const plugins = [programsAsText, moduleCacheKey];
+
 const shared = {
   root,
   tags: ALL_GROUPS.map((name) => ({ name, ...(missing.includes(name) && { skip: true }) })),
@@ -50,8 +67,19 @@ const shared = {
     ...missing.flatMap((group) => testFilesWith(`@module-tag ${group}\n`)),
   ],
   pool: 'forks' as const,
-  // A larger young generation saves most garbage collections, and helper threads gain nothing while all CPUs are busy.
-  execArgv: ['--min-semi-space-size=32', '--max-semi-space-size=32', '--single-threaded-gc'],
+  execArgv: [
+    // A larger young generation saves most garbage collections.
+    '--min-semi-space-size=32',
+    '--max-semi-space-size=32',
+    // Helper threads gain nothing while all CPUs are busy.
+    '--single-threaded-gc',
+    // Tests run much code for a short time, so inlining costs more CPU time than it saves.
+    '--no-turbo-inlining',
+    // Later files would have to compile the same functions again.
+    '--no-flush-bytecode',
+  ],
+  // The projects and later runs share the transformed modules. `npm ci` removes them.
+  experimental: { fsModuleCache: true },
   disableConsoleIntercept: true,
   env: { TZ: 'UTC', COLUMNS: '120', NO_COLOR: '1', ...certificates, ...temporaryFolder, ...userFolders },
 };
@@ -125,7 +153,7 @@ export default defineConfig({
     },
     projects: [
       {
-        plugins: [programsAsText],
+        plugins,
         test: {
           ...shared,
           ...inMemory,
@@ -135,7 +163,7 @@ export default defineConfig({
         },
       },
       {
-        plugins: [programsAsText],
+        plugins,
         test: {
           ...shared,
           ...onEngine,
@@ -150,7 +178,7 @@ export default defineConfig({
       ...(process.env['ZKD_SOAK']
         ? [
             {
-              plugins: [programsAsText],
+              plugins,
               test: {
                 ...shared,
                 ...onEngine,
