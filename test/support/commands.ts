@@ -40,11 +40,17 @@ export interface FlagDefinition {
 
 const COMMANDS = fileURLToPath(new URL('../../src/commands/', import.meta.url));
 
+/** Vitest sends each import of an absolute path to its main process, even if the module is loaded already. */
+const loadedCommands = new Map<string, CommandClass>();
+
 /** Loads one command by its id, e.g. `cluster:up`. */
 export async function loadCommand(id: string): Promise<CommandClass> {
+  const loaded = loadedCommands.get(id);
+  if (loaded) return loaded;
   const module = (await import(`${join(COMMANDS, ...id.split(':'))}.ts`)) as { readonly default: CommandClass };
   // oclif sets the id when it finds a command by its path, which does not happen here.
   module.default.id = id;
+  loadedCommands.set(id, module.default);
   return module.default;
 }
 
