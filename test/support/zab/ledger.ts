@@ -33,10 +33,10 @@ export function listReplayable(servers: readonly Server[]): (Txn | undefined)[] 
   const snapshots = servers.flatMap((server) => server.snapshots).filter(({ isIntact }) => isIntact);
   return servers.flatMap((server) => {
     const unproven = listUnprovenStarts(server);
+    const loggedZxids = new Set(loggedBy(server).map(({ zxid }) => zxid));
     return snapshots.map((snapshot) => {
       const until = unproven.find((zxid) => zxid > snapshot.zxid);
-      const isContinued =
-        server.snapshots.includes(snapshot) || loggedBy(server).some(({ zxid }) => zxid === snapshot.zxid + 1n);
+      const isContinued = server.snapshots.includes(snapshot) || loggedZxids.has(snapshot.zxid + 1n);
       return isContinued ? replay(snapshot, server.logs, until && until - 1n).tree : snapshot.tree;
     });
   });

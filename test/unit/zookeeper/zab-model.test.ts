@@ -79,17 +79,14 @@ function load({ server, logsFrom, state }: Branch<ModelSource>): Txn | undefined
   return tree;
 }
 
-const hasAll = (tree: Txn | undefined, writes: readonly Txn[]): boolean => {
-  const history = new Set(historyOf(tree));
-  return writes.every((write) => history.has(write));
-};
-
 function expectEveryStateIn(branches: readonly Branch<ModelSource>[], ensemble: Ensemble): void {
-  const trees = branches.map(load);
-  for (const writes of listReplayable(ensemble.servers).map(acknowledgedIn)) {
-    const isOffered = writes.length === 0 || trees.some((tree) => hasAll(tree, writes));
-    expect(isOffered, `a branch has the writes up to 0x${writes.at(-1)?.zxid.toString(16)}`).toBe(true);
-  }
+  const histories = branches.map((branch) => new Set(historyOf(load(branch))));
+  const isOffered = (writes: readonly Txn[]): boolean =>
+    writes.length === 0 || histories.some((history) => writes.every((write) => history.has(write)));
+  const states = listReplayable(ensemble.servers).map(acknowledgedIn);
+  const missing = states.filter((writes) => !isOffered(writes));
+  const lastZxids = missing.map((writes) => `0x${writes.at(-1)?.zxid.toString(16)}`);
+  expect(lastZxids, 'the last writes of the states that no branch has').toEqual([]);
 }
 
 /** The count must be exact if the logs are intact wherever the chosen history has left out writes of the server. */
@@ -123,10 +120,10 @@ function showsLoss({ servers, leader }: Ensemble): boolean {
 }
 
 /** Without the log, such a snapshot looks like the only remains of acknowledged writes, so the user has to choose. */
-const hasProposalOnlyInSnapshot = (server: Server): boolean =>
-  server.snapshots.some(({ tree }) =>
-    historyOf(tree).some((txn) => !txn.isAcknowledged && !loggedBy(server).includes(txn)),
-  );
+function hasProposalOnlyInSnapshot(server: Server): boolean {
+  const logged = new Set(loggedBy(server));
+  return server.snapshots.some(({ tree }) => historyOf(tree).some((txn) => !txn.isAcknowledged && !logged.has(txn)));
+}
 
 function checkHistories(accident: Accident, check: (conclusion: Conclusion) => void): void {
   const failures: string[] = [];
