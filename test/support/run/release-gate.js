@@ -10,7 +10,7 @@ const FILES_BY_DANGER = {
     'soak/last-sequence-number',
     'soak/stop-first',
   ],
-  unauthorizedAccess: ['e2e/ui/secrets', 'soak/listening-ports', 'soak/revocation', 'soak/secure'],
+  unauthorizedAccess: ['e2e/cluster/secure', 'e2e/ui/secrets', 'soak/listening-ports', 'soak/revocation'],
   brokenCompatibility: [
     'e2e/cluster/released-ensemble',
     'e2e/cluster/released-runbook',

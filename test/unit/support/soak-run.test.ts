@@ -9,7 +9,7 @@ import { GATE_FILES } from '../../support/run/release-gate.js';
 import { listSoakFiles, SoakResults } from '../../support/run/soak-results.js';
 
 const RESCUE = 'test/soak/rescue.test.ts';
-const SECURE = 'test/soak/secure.test.ts';
+const SECURE = 'test/e2e/cluster/secure.test.ts';
 
 describe('the soak run', () => {
   it.each([
@@ -39,7 +39,7 @@ describe('the release gate', () => {
 
   it.each([
     ['', GATE_FILES],
-    ['soak/secure', [SECURE]],
+    ['secure', [SECURE]],
     ['--failed --bail 1', [RESCUE, '--bail', '1']],
   ])('selects its own files for "%s"', (line, selected) => {
     const plan = planGateRun(line.split(' ').filter(Boolean), [RESCUE]);
