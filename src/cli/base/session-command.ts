@@ -58,8 +58,6 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   /** The latest session with the command's ensemble, or with the first ensemble if the command uses two. */
   #firstSide: ConnectedSession | undefined;
   #walkProgress: WalkProgress | undefined;
-  /** Starts work that does not have to wait for the session. */
-  #onConnecting: ((connection: Connection) => void) | undefined;
   /**
    * Whether to exit the process at the end of the command without closing the sessions. The sessions and their
    * ephemeral nodes then remain until the servers expire the sessions.
@@ -125,17 +123,11 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
    * Calls `work` with the context for identifying the connected clients. If some data cannot be read, the exit code
    * becomes `partial`.
    */
-  protected async withLookup<T>(flags: Flags, work: (lookup: LookupContext) => Promise<T>): Promise<T> {
-    const end = new AbortController();
-    this.#onConnecting = (connection) => connection.startFindingServers(end.signal);
-    try {
-      return await this.inSession(flags, (session, _, connection) =>
-        work(this.lookupContext(flags, { session, connection })),
-      );
-    } finally {
-      this.#onConnecting = undefined;
-      end.abort();
-    }
+  protected withLookup<T>(flags: Flags, work: (lookup: LookupContext) => Promise<T>): Promise<T> {
+    return this.inSession(flags, async (session, _, connection) => {
+      const { withServerSearch } = await import('../../servers/sessions/index.js');
+      return withServerSearch(this.lookupContext(flags, { session, connection }), work);
+    });
   }
 
   protected lookupContext(flags: Flags, connected: ConnectedSession): LookupContext {
@@ -325,13 +317,11 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   async #open(target: Target, flags: Flags, signal?: AbortSignal, needsTls = false): Promise<ConnectedSession> {
     const connection = await this.connectionTo(target, flags, needsTls);
     try {
-      const opening = this.sessions.open(connection, {
+      const connected = await this.sessions.open(connection, {
         signal: signal ?? this.interruption(),
         onOutage: (cause) => this.#reportOutage(cause),
         superviseRelease: (release) => waitForRelease(release, this.output, this.signals.current),
       });
-      this.#onConnecting?.(connection);
-      const connected = await opening;
       observeWalks(connected.session, this.walkObserver);
       if (connected.session.isReadOnly) this.output.printWarning('No server has a quorum: the data may be stale');
       return connected;

@@ -23,7 +23,6 @@ import {
   type Address,
 } from '../../zookeeper/index.js';
 import type { AccessOptions, Platform } from '../access/index.js';
-import { EarlySearch } from './early-search.js';
 import type { DistinctServer } from './find-servers.js';
 import { SilentServers } from './silent-servers.js';
 import { withTlsDiagnosis } from './tls-mismatch.js';
@@ -59,7 +58,6 @@ export class Connection {
   readonly #network: Network;
   readonly #probe: FourLetterProbe;
   readonly #silentServers = new SilentServers();
-  readonly #earlySearch = new EarlySearch();
   readonly #probeSessions = new WorkPool(1);
 
   constructor(access: Access, network: Network) {
@@ -140,16 +138,7 @@ export class Connection {
   };
 
   /** Resolves every address of each name, and returns the distinct servers behind them. Opens no session. */
-  findServers(signal?: AbortSignal): Promise<DistinctServer[]> {
-    return this.#earlySearch.take() ?? this.#searchServers(signal);
-  }
-
-  /** Starts the work of the next {@link findServers}, so that it runs while a session opens. */
-  startFindingServers(signal: AbortSignal): void {
-    this.#earlySearch.keep(this.#searchServers(signal));
-  }
-
-  async #searchServers(signal: AbortSignal | undefined): Promise<DistinctServer[]> {
+  async findServers(signal?: AbortSignal): Promise<DistinctServer[]> {
     const { findServers } = await import('./find-servers.js');
     const { tunnel, directServers = [] } = this.#access;
     const directNames = directServers.map(formatServer);

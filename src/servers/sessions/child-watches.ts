@@ -6,7 +6,7 @@
 import { loadServerInspector, type DistinctServer } from '../connection/index.js';
 import { adviseWhitelist, findListingWarning, Metrics, parseConnections } from '../../zookeeper/index.js';
 import { completeReport, readOwners, type Owners, type SessionReport } from './lookup.js';
-import type { LookupContext, SessionlessLookupContext } from './lookup-context.js';
+import { serversOf, type LookupContext, type SessionlessLookupContext } from './lookup-context.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
@@ -46,7 +46,7 @@ export async function readServerSessionData(
       ignoreError('The child watches are reported as unknown', { fallback: '' }),
     );
   };
-  const servers = await connection.findServers(signal);
+  const servers = await serversOf(lookup);
   const metricsBefore = await Promise.all(servers.map((server) => readMetrics(server, send)));
   const warning = findListingWarning('wchc', metricsBefore);
   if (warning !== undefined) lookup.warn(warning);

@@ -14,7 +14,7 @@ export { watchedPathsOf, type SessionEntry } from './list-sessions.js';
 export type { DeclaredOwner, Owner } from './owner.js';
 export { type SessionsView } from './read-sessions.js';
 export { readOwners, readOwnersOf, reportSessions, type Owners, type SessionReport } from './lookup.js';
-export type { LookupContext, SessionlessLookupContext } from './lookup-context.js';
+export { withServerSearch, type LookupContext, type SessionlessLookupContext } from './lookup-context.js';
 export { checkServers } from './session-queries.js';
 export { readServerSessionData, buildSessionReport, type ServerSessionData } from './child-watches.js';
 export { mayExceedConnectionLimit } from './connection-limit.js';

@@ -9,7 +9,7 @@ import {
   type FourLetterProbe,
 } from '../../zookeeper/index.js';
 import { describeBalancer, loadServerInspector, type DistinctServer } from '../connection/index.js';
-import type { SessionlessLookupContext } from './lookup-context.js';
+import { serversOf, type SessionlessLookupContext } from './lookup-context.js';
 import { readSessions, type ReadSessionsOptions, type SessionsView } from './read-sessions.js';
 import { rememberIdentities } from './remember-identities.js';
 
@@ -35,10 +35,10 @@ export async function readSomeSessions(
 }
 
 /** Finds the servers, and warns if they are not one ensemble. A lock can then be free on one and held on another. */
-export async function checkServers({ connection, signal, warn }: SessionlessLookupContext): Promise<DistinctServer[]> {
-  const servers = await connection.findServers(signal);
+export async function checkServers(lookup: SessionlessLookupContext): Promise<DistinctServer[]> {
+  const servers = await serversOf(lookup);
   if (areSeveralEnsembles(servers))
-    warn('The servers are not one ensemble: run "zkd doctor" to see which belong together');
+    lookup.warn('The servers are not one ensemble: run "zkd doctor" to see which belong together');
   return servers;
 }
 

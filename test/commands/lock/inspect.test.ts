@@ -52,6 +52,25 @@ describe('lock inspect', () => {
     expect(document).toMatchObject({ lock: { holders: [{ owner: ownerIn('latecomer') }] } });
   });
 
+  it('opens its session before any query, which could take the last free connection', async () => {
+    const connections: string[] = [];
+    const queryServer = withWords((address, word, options) => {
+      connections.push(word);
+      return world.members.probe(address, word, options);
+    });
+    const openError = new ZkdError('zookeeper-unavailable', 'No session');
+    expect(await world.run('lock:inspect', ['/locks/job'], { queryServer, openError })).toMatchObject({ exitCode: 6 });
+    expect(connections).toEqual([]);
+  });
+
+  it('suggests listing the locks, whichever read of a missing znode fails first', async () => {
+    const onSession = (session: ZooKeeperSession) => {
+      const get = session.get.bind(session);
+      session.get = (path) => session.sync('/').then(() => get(path));
+    };
+    expect((await world.run('lock:inspect', ['/locks/gone'], { onSession })).stderr).toContain('zkd lock ls');
+  });
+
   it('warns that a lock may be free on only one of several separate servers', async () => {
     const queryServer = withWords(
       async ({ port }) => `Zookeeper version: 3.9.3\nReceived: ${port}\nMode: standalone\n`,

@@ -18,7 +18,10 @@ export interface ReadRequest {
  * Reads a lock's znode and the contenders that still exist. Rejects with `not-found` if the lock's znode is missing.
  */
 export async function readSnapshot(session: ZooKeeperSession, { path, now }: ReadRequest): Promise<Snapshot> {
-  const [node, { children: names }] = await Promise.all([readRoot(session, path), session.children(path)]);
+  const reads = [readRoot(session, path), session.children(path)] as const;
+  // If the znode is missing, both fail, and the first has the better advice.
+  await Promise.allSettled(reads);
+  const [node, { children: names }] = await Promise.all(reads);
   const mayBeKazooSemaphore =
     names.some((name) => parseContenderName(name)?.family === 'kazoo-lease') || isNumber(node.data);
   const [children, locks, leases, kazooQueue] = await Promise.all([

@@ -1,12 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { pause } from '../../../../src/runtime/async/pause.js';
 import { Connection } from '../../../../src/servers/connection/index.js';
 import { openSession, parseConnectString, type Address } from '../../../../src/zookeeper/index.js';
-import { useQuickTime } from '../../../support/run/quick-time.js';
-
-useQuickTime();
-
-const { signal } = new AbortController();
 
 /** Returns a connection to one container, and to a balancer in front of a leader and a follower. */
 function connect(hosts: string) {
@@ -26,23 +20,5 @@ describe('the search for the servers of a connection', () => {
     const { connection, queried } = connect('10.0.0.1,10.0.0.2');
     expect(await connection.findServers()).toMatchObject([{ isBalanced: false }, { isBalanced: true }]);
     expect(queried.filter((host) => host === '10.0.0.1')).toHaveLength(1);
-  });
-
-  it('uses an early search only once', async () => {
-    const { connection, queried } = connect('10.0.0.1');
-    connection.startFindingServers(signal);
-    await connection.findServers();
-    expect(queried).toHaveLength(1);
-    await connection.findServers();
-    expect(queried).toHaveLength(2);
-  });
-
-  it('repeats an early search if the session has taken long to open', async () => {
-    const { connection, queried } = connect('10.0.0.1');
-    connection.startFindingServers(signal);
-    while (queried.length === 0) await pause(1, signal);
-    await pause(1000, signal);
-    await connection.findServers();
-    expect(queried).toHaveLength(2);
   });
 });
