@@ -6,10 +6,10 @@ const CONTAINER = `${PREFIX}-unpublished`;
 const docker = (...args) => timeProcess('docker', args, {});
 
 /** Calls `work` with the flags that select a new server, and a function that times zkCli.sh in its container. */
-export async function withUnpublishedServer({ zkd, image }, work) {
+export async function withUnpublishedServer({ zkd, image, runFlags = [] }, work) {
   const target = ['--docker', CONTAINER];
   const zkCli = (...args) => docker('exec', CONTAINER, 'zkCli.sh', '-waitforconnection', ...args);
-  await docker('run', '--detach', '--name', CONTAINER, image);
+  await docker('run', '--detach', '--name', CONTAINER, ...runFlags, image);
   try {
     await zkd('cluster', 'wait', ...target);
     return await work({ target, zkCli });

@@ -25,12 +25,29 @@ export function inspectionBenches({ ensemble, zkd, zkdScript, rounds, image }) {
     const options = { env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'ignore'] };
     const child = spawn(process.execPath, [zkdScript, ...args], options);
     await once(child.stdout, 'data', { signal: AbortSignal.timeout(30_000) });
+    return child;
   }
 
   const holdLock = (target) => start('lock', 'run', LOCK, ...target, '--', 'sh', '-c', 'echo held; exec sleep 600');
   const timeZkd = (args, expected) =>
     timeProcess(process.execPath, [zkdScript, ...args], env, { isComplete: (stdout) => stdout.includes(expected) });
   const inspectLock = (target) => timeZkd(['lock', 'inspect', LOCK, ...target], 'exclusive');
+
+  const compareWithZkCli = (name, runFlags) =>
+    withUnpublishedServer({ zkd, image, runFlags }, async ({ target, zkCli }) => {
+      const holder = await holdLock(target);
+      const row = await compare({
+        name,
+        baseline: 'docker exec zkCli.sh ls',
+        goal: 0.65,
+        rounds: rounds(10),
+        measureBaseline: () => zkCli('ls', LOCK),
+        measureSubject: () => inspectLock(target),
+      });
+      holder.kill();
+      await once(holder, 'exit');
+      return row;
+    });
 
   return {
     async inspect() {
@@ -67,17 +84,10 @@ export function inspectionBenches({ ensemble, zkd, zkdScript, rounds, image }) {
         }),
       ];
     },
-    'inspect-docker': () =>
-      withUnpublishedServer({ zkd, image }, async ({ target, zkCli }) => {
-        await holdLock(target);
-        return compare({
-          name: 'zkd lock inspect --docker',
-          baseline: 'docker exec zkCli.sh ls',
-          goal: 0.65,
-          rounds: rounds(10),
-          measureBaseline: () => zkCli('ls', LOCK),
-          measureSubject: () => inspectLock(target),
-        });
-      }),
+    'inspect-docker': async () => [
+      await compareWithZkCli('zkd lock inspect --docker', ['--env', 'ZOO_4LW_COMMANDS_WHITELIST=*']),
+      // By default, only the AdminServer lists the connections, which takes two more processes in the container.
+      await compareWithZkCli('zkd lock inspect --docker, if cons is not allowed', []),
+    ],
   };
 }
