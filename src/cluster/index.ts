@@ -141,7 +141,7 @@ export { findCurrentId } from './observe/current-id.js';
 export { setRecordListener } from './observe/observe.js';
 export { findAddressOwners, hasMemberAt, type AddressOwner } from './observe/address-owners.js';
 export { findPurgeObstacles, refreshAfterPurge } from './actions/files/purge-guard.js';
-export { listMemberVolumes, type EnsembleVolumes, type MemberVolumes } from './actions/files/member-volumes.js';
+export { listMemberVolumes, type MemberVolumes } from './actions/files/member-volumes.js';
 export { suggestRenewal } from './model/renewal.js';
 export { imageOf } from './model/container-image.js';
 export { suggestImageUpdate } from './gather/image.js';
