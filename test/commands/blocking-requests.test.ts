@@ -14,6 +14,10 @@ beforeEach(async () => {
   world = await createLockWorld();
   world.znodes.put('/locks/job');
   await enqueue(await world.client('worker-1'), '/locks/job');
+  // The inspection of a lock sends `dump` only for a contender without a connection.
+  const waiter = await world.client('worker-2');
+  await enqueue(waiter, '/locks/job');
+  world.znodes.disconnect(waiter);
 });
 
 /** Makes the servers report this many znodes, watches and ephemeral znodes. `onWord` sees each word first. */
