@@ -1,6 +1,6 @@
 /**
- * Plans a recovery, which continues an ensemble from less than it has acknowledged (docs/repair.md). One member's data
- * is the source, and the files of all other members are set aside. Pure.
+ * Plans a recovery, which continues an ensemble from less than it has acknowledged (docs/recovery.md). One member's
+ * data is the source, and the files of all other members are set aside. Pure.
  */
 import { ZkdError } from '../../errors.js';
 import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
