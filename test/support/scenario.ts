@@ -183,6 +183,11 @@ export async function createZnode({ connect }: Cluster, path: string, data: stri
   expect(await zkd(['znode', 'create', path, data, '--connect', connect])).toMatchObject({ exitCode: 0, stdout: path });
 }
 
+/** Creates a persistent znode for a lock. Contenders create a container znode, which disappears once it is empty. */
+export async function createLockPath({ connect }: Cluster, path: string): Promise<void> {
+  await succeed(['znode', 'create', path, '--parents', '--connect', connect]);
+}
+
 /** Reads a znode from this particular member. */
 export async function readFrom({ address }: Member, path: string): Promise<string> {
   const { exitCode, stdout, stderr } = await zkd(['znode', 'get', path, '--connect', address]);

@@ -5,6 +5,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { waitUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import {
+  createLockPath,
   docker,
   expectFailure,
   expectHumanFailure,
@@ -54,6 +55,7 @@ async function heldByContainer(path: string): Promise<ZkdContainer> {
 describe('the lock of a container', () => {
   it('is not broken while the container runs or is paused, but is after a kill, before its session expires', async () => {
     const path = '/break/killed';
+    await createLockPath(cluster, path);
     const { name } = await heldByContainer(path);
     expect(await ownerOf(path)).toMatchObject({ certainty: 'exact', container: { name } });
     const refused = {

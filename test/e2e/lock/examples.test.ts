@@ -12,7 +12,7 @@ import {
   useExampleRunner,
   type Running,
 } from '../../support/scenarios/help-examples.js';
-import { docker, IMAGE, useEnsembles, type Cluster } from '../../support/scenario.js';
+import { createLockPath, docker, IMAGE, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { startZkdContainer, type ZkdContainer } from '../../support/machines/zkd-container.js';
 
 const ensembles = useEnsembles();
@@ -35,6 +35,7 @@ beforeAll(async () => {
   ({ cluster } = await ensembles.share());
   session = await openSession({ servers: parseConnectString(cluster.connect).servers });
   ensembles.defer(() => session.close());
+  await createLockPath(cluster, '/locks/migrate');
   const controller = '{"version":2,"brokerid":1,"timestamp":"1700000000000","kraftControllerEpoch":-1}';
   await session.create('/controller', Buffer.from(controller), { mode: 'ephemeral' });
   ensembles.defer(() => docker('rm', '--force', '--volumes', container));

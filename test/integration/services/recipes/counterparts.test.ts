@@ -8,14 +8,15 @@ import { inspectElection, inspectLock } from '../../../../src/services/recipes/i
 import { declareSelf } from '../../../../src/servers/sessions/index.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../../src/zookeeper/index.js';
 import { startCurator, startKazoo, type Contender, type Acquisition } from '../../../support/clients/contenders.js';
-import { useEnsembles } from '../../../support/scenario.js';
+import { createLockPath, useEnsembles, type Cluster } from '../../../support/scenario.js';
 
 const ensembles = useEnsembles();
+let cluster: Cluster;
 let session: ZooKeeperSession;
 let curator: Contender;
 let kazoo: Contender;
 beforeAll(async () => {
-  const { cluster } = await ensembles.share();
+  ({ cluster } = await ensembles.share());
   session = await openSession({ servers: parseConnectString(cluster.connect).servers });
   ensembles.defer(() => session.close());
   [curator, kazoo] = await Promise.all([startCurator(cluster.connect), startKazoo(cluster.connect)]);
@@ -53,6 +54,7 @@ describe.each([
 ] as const)('with %s', (name, program, mutex, readWrite) => {
   it('a lock has one holder, and each waiter waits for the one before it', async () => {
     const path = `/${name}/mutex`;
+    await createLockPath(cluster, path);
     const first = program().take({ kind: 'mutex', path });
     await expectShape(path, { recipe: mutex, holders: ['exclusive'], waiters: [] });
     const second = program().take({ kind: 'mutex', path });
