@@ -88,6 +88,7 @@ export function jsonPage({ results, lines, details, objects, values }: Shapes): 
       Object.entries(failure).map(([name, type]) => [`\`${name}\``, `\`${inCell(type)}\``]),
     ),
     'The fields of `error.details` depend on `error.code`. An error has only the fields that apply to it.',
+    'The row `any` lists those that are not bound to one code.',
     table(['Code', 'Details'], rowsOf(details)),
     ...topics,
     '## Objects',

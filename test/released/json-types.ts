@@ -186,9 +186,9 @@ function readDetails(
     const property = checker.getPropertyOfType(checker.getTypeAtLocation(options), 'details');
     if (!property) return;
     const type = checker.getTypeAtLocation(code);
-    const codes = (type.isUnion() ? type.types : [type]).flatMap((one) => (one.isStringLiteral() ? [one.value] : []));
-    // This error wraps another one and keeps its code.
-    if (codes.length > 5) return;
+    const named = (type.isUnion() ? type.types : [type]).flatMap((one) => (one.isStringLiteral() ? [one.value] : []));
+    // An error that wraps another one keeps its code, and may add details.
+    const codes = named.length > 5 ? ['any'] : named;
     for (const { name, parts } of writer.propertiesOf(checker.getTypeOfSymbol(property), `${codes[0] ?? ''} details`)) {
       for (const one of codes) {
         const fields = found.get(one) ?? new Map<string, readonly string[]>();
