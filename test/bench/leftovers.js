@@ -10,12 +10,13 @@ const docker = (...args) =>
 
 export function removeLeftovers() {
   for (const [kind, listing, removal] of [
-    ['container', ['--all', `--filter=name=${PREFIX}`], ['--force', '--volumes']],
-    ['network', [`--filter=name=${PREFIX}`], []],
-    ['volume', [`--filter=name=${PREFIX}`], []],
-    ['image', [`${PREFIX}/*`], []],
+    ['container', ['--quiet', '--all', `--filter=name=${PREFIX}`], ['--force', '--volumes']],
+    ['network', ['--quiet', `--filter=name=${PREFIX}`], []],
+    ['volume', ['--quiet', `--filter=name=${PREFIX}`], []],
+    // The engine refuses to remove an image by its id if it has a second tag.
+    ['image', ['--format={{.Repository}}:{{.Tag}}', `${PREFIX}/*`], []],
   ]) {
-    const left = docker(kind, 'ls', '--quiet', ...listing);
+    const left = docker(kind, 'ls', ...listing);
     if (left.length > 0) docker(kind, 'rm', ...removal, ...left);
   }
 }
