@@ -2,10 +2,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 
 const FILE = new URL('limits.json', import.meta.url);
-/** How far a limit lies above the measured ratio. Ratios of the same code vary about this much between runs. */
+/** How far a limit lies above the measured ratio. It leaves room for the variation between runs. */
 const MARGIN = 1.2;
 /** The margin for a single measurement, and for the slowest of a series. */
 const WIDE_MARGIN = 1.5;
+/** The limit for a cost that was too small to measure. Without it, one tick of the clock would be a regression. */
+const LIMIT_FOR_ZERO = 0.1;
 
 const readLimits = () => JSON.parse(readFileSync(FILE, 'utf8'));
 const keyOf = ({ name, baseline }) => `${name} | ${baseline}`;
@@ -23,6 +25,7 @@ export function acceptRows(bench, rows) {
 }
 
 function limitFor({ name, ratio, rounds, unit }) {
+  if (ratio === 0) return LIMIT_FOR_ZERO;
   const isNoisy = unit !== 'MB' && (rounds === 1 || name.includes('slowest'));
   return Math.ceil(ratio * (isNoisy ? WIDE_MARGIN : MARGIN) * 100) / 100;
 }
