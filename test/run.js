@@ -115,12 +115,15 @@ async function runGate(args) {
   const results = new SoakResults(JOURNAL, GATE_FILES);
   const plan = planGateRun(args, results.listUnverifiedFiles());
   if (plan.error) return reject(plan.error);
-  if (!hasCodeOf('HEAD')) return reject('The release gate tests a commit. Commit or remove your changes first.');
+  if (!hasCodeOf('HEAD')) return reject('The release gate tests a commit. Commit or remove what git status lists.');
   const setUpCode = plan.runsTests ? await setUp('--with-soak') : 0;
   if (setUpCode !== 0 || receivedSignal) return setUpCode;
   const code = plan.runsTests ? await runTests(plan) : 0;
-  console.log(results.summarize());
-  if (code !== 0 || results.listUnverifiedFiles().length > 0) {
+  if (code !== 0 && !receivedSignal)
+    results.recordFailedRun(GATE_FILES.filter((file) => plan.vitestArgs.includes(file)));
+  const unverified = results.listUnverifiedFiles();
+  for (const file of unverified) console.log(`Not passed on the current code: ${file}`);
+  if (code !== 0 || unverified.length > 0) {
     console.log('The release gate has not passed. To continue: npm run test:gate -- --failed');
     return code || 1;
   }

@@ -62,9 +62,19 @@ export function planSoakRun(args, openFiles) {
  */
 export function planGateRun(args, unverifiedFiles) {
   const files = args.includes('--failed') ? unverifiedFiles : GATE_FILES;
-  const error =
-    selectFiles(args, GATE_FILES)?.length === 0 ? 'No file of the release gate has such a path.' : undefined;
-  return { ...planSoakRun(['--failed', ...args], files), error };
+  const paths = args.filter((argument) => argument !== '--failed');
+  return { ...planSoakRun(['--failed', ...paths], files), error: checkGatePaths(paths) };
+}
+
+/**
+ * Options of vitest are rejected, because they can skip or retry tests, or replace the reporter that records results.
+ * @type {(paths: string[]) => string | undefined}
+ */
+function checkGatePaths(paths) {
+  const option = paths.find((path) => path.startsWith('-'));
+  if (option) return `The release gate takes only paths and --failed, not ${option}.`;
+  const unknown = paths.find((path) => selectFiles([path], GATE_FILES)?.length === 0);
+  return unknown && `No file of the release gate has "${unknown}" in its path.`;
 }
 
 /** @type {(failedFiles: string[], options: string[]) => RunPlan} */

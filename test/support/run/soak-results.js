@@ -51,6 +51,16 @@ export class SoakResults {
     };
   }
 
+  /**
+   * Reopens the files of a run that has failed although each of them has passed, for example in its teardown.
+   * @param {string[]} files
+   */
+  recordFailedRun(files) {
+    if (this.listOpenFiles().some((file) => files.includes(file))) return;
+    const record = this.createRecorder();
+    for (const file of files) record(file, true);
+  }
+
   /** Lists the files that have failed, were interrupted, or have not run. */
   listOpenFiles() {
     const commits = this.#readCommits();

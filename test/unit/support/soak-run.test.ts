@@ -40,7 +40,7 @@ describe('the release gate', () => {
   it.each([
     ['', GATE_FILES],
     ['secure', [SECURE]],
-    ['--failed --bail 1', [RESCUE, '--bail', '1']],
+    ['--failed', [RESCUE]],
   ])('selects its own files for "%s"', (line, selected) => {
     const plan = planGateRun(line.split(' ').filter(Boolean), [RESCUE]);
     expect(plan).toMatchObject({ vitestArgs: ['--project', 'soak', ...selected], runsTests: true, error: undefined });
@@ -51,7 +51,11 @@ describe('the release gate', () => {
   });
 
   it('rejects the path of another soak file', () => {
-    expect(planGateRun(['traefik'], []).error).toContain('No file of the release gate');
+    expect(planGateRun(['secure', 'traefik'], []).error).toContain('No file of the release gate has "traefik"');
+  });
+
+  it.each(['--reporter=verbose', '--tagsFilter=linux', '--retry', '-t'])('rejects %s', (option) => {
+    expect(planGateRun(['--failed', option], []).error).toContain(`not ${option}`);
   });
 });
 
@@ -113,6 +117,14 @@ describe('the record of soak results', () => {
       '  Not passed: c',
       '  Not passed: d',
     ]);
+  });
+
+  it('reopens the files of a failed run only if none of them has failed', () => {
+    for (const file of ['a', 'b', 'c']) recordPass(file);
+    const results = openResults(['a', 'b', 'c', 'd']);
+    results.recordFailedRun(['c', 'd']);
+    results.recordFailedRun(['a', 'b']);
+    expect(results.listOpenFiles()).toEqual(['a', 'b', 'd']);
   });
 
   it.each(['README.md', 'docs/development/testing.md', 'docs/demo.svg'])('stays valid if %s changes', (file) => {
