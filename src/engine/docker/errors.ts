@@ -112,7 +112,7 @@ export function isApiError(error: unknown, engineMessage: RegExp): boolean {
 export function isUpdateRace(error: unknown): boolean {
   if (!(error instanceof EngineApiError)) return false;
   const { status, engineMessage } = error;
-  if (/cannot update a (?:stopped container|deleted process)|container not running/i.test(engineMessage)) return true;
+  if (/cannot update a (?:stopped container|deleted process)|not running/i.test(engineMessage)) return true;
   // Any other failure of the container runtime counts, too, unless it has a known cause such as a full disk.
   return status >= 500 && /cannot update container/i.test(engineMessage) && reasonOf(engineMessage) === 'other';
 }

@@ -211,7 +211,7 @@ describe('a container on a real engine', () => {
     expect(await engine.findContainer(id)).toMatchObject({ restartPolicy: 'no', exitCode: 1 });
   });
 
-  it.each(['ttrpc: closed: unknown', 'process already finished: unknown'])(
+  it.each(['ttrpc: closed: unknown', 'process already finished: unknown', 'container is not running'])(
     'accepts a new restart policy if the engine first reports "%s" during an exit',
     async (words) => {
       const id = await started({ command: ['sleep', '60'] });
