@@ -17,7 +17,7 @@ const seedSetting = process.env['ZKD_SEED'] ?? '1';
 const firstSeed = seedSetting === 'random' ? Date.now() % 1e9 : Number(seedSetting);
 
 const ensembles = useEnsembles();
-afterEach(({ task }) => (task.result?.state === 'fail' ? undefined : ensembles.removeAll()));
+afterEach(() => ensembles.removeAll());
 
 /** Starts one broker ahead of the others, so that it becomes the controller while other replicas are offline. */
 async function startBrokers(kafka: Kafka, firstId: number): Promise<void> {

@@ -16,7 +16,7 @@ const ASSIGNMENT = [
 ];
 
 const ensembles = useEnsembles();
-afterEach(({ task }) => (task.result?.state === 'fail' ? undefined : ensembles.removeAll()));
+afterEach(() => ensembles.removeAll());
 
 /** Runs zkd, and keeps sending messages until it has exited with 0. */
 async function sendDuring({ client }: Kafka, args: readonly string[]): Promise<void> {

@@ -4,7 +4,7 @@
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { execa } from 'execa';
-import { afterAll, afterEach, beforeAll, expect } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, TestRunner, type RunnerTestCase } from 'vitest';
 import { readStatus, withRenderedSuggestions } from '../../src/cluster/index.js';
 import { openEngine, type Engine } from '../../src/engine/index.js';
 import { queryServer } from '../../src/zookeeper/index.js';
@@ -281,7 +281,7 @@ export interface Ensembles {
    * killed or removed are repaired. With three members, the ensemble has a short tick, so it detects failures quickly.
    */
   share(size?: 1 | 3): Promise<{ readonly cluster: Cluster }>;
-  /** Removes the ensembles created so far, unless a test has failed. For files whose tests each create their own. */
+  /** Removes the ensembles created so far. With ZKD_KEEP_FAILED, those that existed when a test failed stay. */
   removeAll(): Promise<void>;
   /** Registers a cleanup that runs after the file, in reverse order of registration. Its errors are ignored. */
   defer(undo: () => Promise<unknown>): void;
@@ -292,29 +292,34 @@ export function useEnsembles(): Ensembles {
   const names: string[] = [];
   const shared: string[] = [];
   const undos: (() => Promise<unknown>)[] = [];
+  const failedTests = new Set<string>();
+  const kept = new Set<string>();
   let engine: Engine | undefined;
-  let failed = false;
+  const keepsFailed = (): boolean => process.env['ZKD_KEEP_FAILED'] !== undefined;
+  const dumpIfFailed = async (test: Readonly<RunnerTestCase> | undefined): Promise<void> => {
+    if (test?.result?.state !== 'fail' || failedTests.has(test.id)) return;
+    failedTests.add(test.id);
+    if (keepsFailed()) for (const name of names) kept.add(name);
+    await dump(test.name, [...names, ...shared]);
+  };
+  const removeAll = async (): Promise<void> => {
+    // A file's own afterEach hook runs before the one below.
+    await dumpIfFailed(TestRunner.getCurrentTest());
+    const removable = names.splice(0).filter((name) => !kept.has(name));
+    if (engine) for (const name of removable) await removeTestEnsemble(engine, name);
+  };
   beforeAll(async () => {
     engine = await openEngine();
   });
-  afterEach(async ({ task }) => {
-    if (task.result?.state !== 'fail') return;
-    failed = true;
-    await dump(task.name, [...names, ...shared]);
-  });
+  afterEach(({ task }) => dumpIfFailed(task));
   afterAll(async () => {
-    const isKept = failed && process.env['ZKD_KEEP_FAILED'] !== undefined;
+    const isKept = failedTests.size > 0 && keepsFailed();
     for (const undo of undos.reverse()) if (!isKept) await undo().catch(() => undefined);
     if (!isKept) await removeAll();
     await engine?.close();
   });
-  const removeAll = async (): Promise<void> => {
-    if (engine) for (const name of names.splice(0)) await removeTestEnsemble(engine, name);
-  };
   return {
-    removeAll: async () => {
-      if (!failed) await removeAll();
-    },
+    removeAll,
     name() {
       const name = testEnsembleName();
       names.push(name);
