@@ -1,5 +1,9 @@
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { describe, expect, it } from 'vitest';
+import { execa } from 'execa';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { renderConclusion, renderOutage } from '../../../../src/cli/render/doctor.js';
 import type { Style } from '../../../../src/cli/terminal/style.js';
 import { createReport, mapAdvice, type Facts, type ServerFacts } from '../../../../src/operations/doctor/index.js';
@@ -426,6 +430,19 @@ describe('containers that have left their logs on anonymous volumes', () => {
     const folders = new Map([['/data/version-2', new Map(names.map((name) => [name, 1]))]]);
     const server = { status: { mode, zxid: 0x200000004n }, files: { copy: { location: { folders } } } } as never;
     expect(findSupersededSnapshot(server, [server])).toBe(expected);
+  });
+
+  it('get a folder for the older snapshot, which git ignores', async () => {
+    const listing = new Map(['snapshot.0', 'snapshot.200000000', 'log.200000001'].map((name) => [name, 1]));
+    const location = { folders: new Map([['/data/version-2', listing]]), read: () => Readable.from([]) };
+    const inventory = { snapshots: [], logs: [] };
+    const copy = { name: 'zoo', inventory, settings: new Map(), members: new Map(), dataFolders: ['/data'], location };
+    const [step = ''] = stepsFor({ ...withOrphans('a', 'b', 'c'), files: { copy } });
+    const [, preparation = '', folder = ''] = /(mkdir .*) && docker cp .* --from-dir (\S+)/.exec(step) ?? [];
+    const cwd = await mkdtemp(join(tmpdir(), 'zkd-advice-'));
+    onTestFinished(() => rm(cwd, { recursive: true }));
+    await execa('sh', ['-c', preparation], { cwd });
+    expect(await readFile(join(cwd, folder, '.gitignore'), 'utf8')).toBe('*\n');
   });
 
   it('share one cause, even if they list the volumes in different orders', () => {
