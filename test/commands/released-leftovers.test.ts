@@ -31,6 +31,9 @@ import { createBackupWorld } from '../support/worlds/backup-world.js';
 import { createWorld, TEST_IMAGE } from '../support/worlds/ensemble-world.js';
 import { ExternalServers } from '../support/worlds/external-servers-world.js';
 import { createRemoteWorld } from '../support/worlds/remote-world.js';
+import { createTargetWorld } from '../support/worlds/target-world.js';
+import { ownerOf } from '../../src/services/registry/records/container-owner.js';
+import { APP_LABEL } from '../../src/cluster/observe/app-containers.js';
 
 useFakeHostPorts();
 
@@ -343,4 +346,41 @@ it.each(releasesSince('v9'))('containers run replaces what a "cluster run" of %s
   expect(await runCommand('containers:run', args, world)).toMatchObject({ exitCode: 0 });
   expect(await world.engine.findContainer(id)).toBeUndefined();
   expect(await world.engine.findContainer(container.name)).toMatchObject({ state: 'running' });
+});
+
+describe.each(releasesSince('v10'))('a remote with --docker of %s', (release) => {
+  async function createWorldWithRemotes() {
+    const world = await createTargetWorld();
+    const sample = readSample(`${release}/versioned-remotes.json`, { '/folder-of-the-remotes': world.folder });
+    await writeFile('zkd/versioned-remotes.json', sample);
+    for (const name of ['shop', 'store'])
+      await world.engine.createContainer({ name, image: 'web:1', command: ['zkServer.sh', 'start-foreground'] });
+    return world;
+  }
+
+  it('keeps its engine, chroot, login and protection when a remote is added', async () => {
+    const { contact } = await createWorldWithRemotes();
+    expect(await contact('remote add new --docker store')).toMatchObject({ exitCode: 0 });
+    expect(await contact('znode ls / --cluster shop')).toMatchObject({
+      opened: ['shop/app as remote through a tunnel'],
+      openings: [{ dockerHost: 'unix:///var/run/docker.sock' }],
+    });
+    expect(await contact('znode create /x --cluster shop')).toMatchObject({ exitCode: 2, mutations: [] });
+  });
+
+  it('keeps its context', async () => {
+    const { contact } = await createWorldWithRemotes();
+    expect(await contact('znode ls / --cluster store')).toMatchObject({ exitCode: 0, openings: [{ context: 'eu' }] });
+  });
+});
+
+it.each(releasesSince('v10'))('a container that %s has run through a remote keeps its owner', async (release) => {
+  const { engine } = createWorld();
+  const container = JSON.parse(readSample(`${release}/remote-run.json`)) as SampleContainer;
+  engine.addImage(container.image);
+  await recreateContainer(engine, JSON.stringify({ ...container, network: 'none' }));
+  // Its servers are gone, so only the label can name them.
+  const found = await engine.findContainer(container.name);
+  expect(found && ownerOf(found, { cluster: 'other', neighbours: [] })).toMatchObject({ cluster: 'oldone' });
+  expect(container.labels[APP_LABEL.remote]).toBe('staging');
 });

@@ -56,6 +56,7 @@ import { captureSecure, LONG_LIFETIMES } from './capture/secure.mjs';
 import {
   captureDetachedAgent,
   captureTemporaryService,
+  captureRemoteRun,
   captureRollout,
   captureRun,
   captureService,
@@ -98,6 +99,7 @@ try {
   await captureService(session);
   await captureRollout();
   await captureRun();
+  await captureRemoteRun();
   await captureTerm();
   await captureDetachedAgent();
   await session.close();

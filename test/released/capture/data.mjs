@@ -162,8 +162,13 @@ export async function captureRemotes() {
     'remotes/client.properties',
     '--protect',
   );
+  await add('shop', '--docker', 'shop', '--chroot', '/app', '--auth-file', file('auth'), '--protect');
+  const withContext = { ...env, DOCKER_CONFIG: file('docker') };
+  const endpoint = 'host=unix:///var/run/docker.sock';
+  await execa('docker', ['context', 'create', 'eu', '--docker', endpoint], { env: withContext });
+  await zkd(['remote', 'add', 'store', '--docker', 'store', '--context', 'eu'], { env: withContext });
   replaced.set(folder, '/folder-of-the-remotes');
-  for (const name of ['remotes.json', 'platform-remotes.json', 'login-remotes.json'])
+  for (const name of ['remotes.json', 'platform-remotes.json', 'login-remotes.json', 'versioned-remotes.json'])
     write(name, readFileSync(file(`zkd/${name}`), 'utf8'));
 }
 

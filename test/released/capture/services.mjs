@@ -10,9 +10,10 @@ const WORKERS = [`${SERVICE}-1`, `${SERVICE}-2`, `${SERVICE}-2.next`];
 const APP = `${ONE}-app`;
 const LED = `${ONE}-cron`;
 const ROLLED = `${ONE}-rolled`;
+const VISITOR = `${ONE}-visitor`;
 const JOB = 'oldjob';
 const LEFT = `${JOB}-app`;
-export const SERVICE_CONTAINERS = [...WORKERS, APP, LED, LEFT, `${ROLLED}-1`, `${ROLLED}-1.next`];
+export const SERVICE_CONTAINERS = [...WORKERS, APP, VISITOR, LED, LEFT, `${ROLLED}-1`, `${ROLLED}-1.next`];
 
 /**
  * Records a service whose first container is drained. The rollout of the second was killed after it had taken the old
@@ -73,6 +74,16 @@ export async function captureRun() {
   await zkd(['containers', 'run', ...args]);
   await replaceId(APP);
   write('run.json', toJson({ args, container: await describeContainer(APP, []) }));
+}
+
+/** Records a container of `containers run` whose ZooKeeper was selected by a remote. */
+export async function captureRemoteRun() {
+  await zkd(['remote', 'add', 'staging', '--connect', `zkd-${ONE}-1:28121`]);
+  const target = ['--cluster', 'staging', '--network', `zkd-${ONE}`];
+  const service = ['--service', 'visitor', '--port', '80', '--name', VISITOR];
+  await zkd(['containers', 'run', ...target, ...service, PROXY, '--', 'sleep', '100000']);
+  await replaceId(VISITOR);
+  write('remote-run.json', toJson(await describeContainer(VISITOR, [])));
 }
 
 /** Records the volume that notes a term of `leader run --container`. */
