@@ -192,9 +192,10 @@ export class FakeEngine implements port.Engine {
     this.#wake();
   }
 
-  setHealth(idOrName: string, health: port.ContainerDetails['health']): void {
+  setHealth(idOrName: string, health: port.ContainerDetails['health'], output?: string): void {
     const container = this.#get(idOrName);
-    Object.assign(container, { health, lastHealthCheck: { startedAt: this.#now(), hasPassed: health === 'healthy' } });
+    const check = { startedAt: this.#now(), hasPassed: health === 'healthy', ...(output !== undefined && { output }) };
+    Object.assign(container, { health, lastHealthCheck: check });
     if (health !== null) this.#emit(`health_status: ${health}`, container);
   }
 

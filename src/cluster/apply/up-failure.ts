@@ -15,6 +15,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 import { isInformativeLine } from '../../servers/server-log/index.js';
 import type { CleanUp } from '../plan/clean-up.js';
 import { mayBeSlow } from '../health/liveness.js';
+import { listSecrets, redactOutput } from '../../runtime/text/application-secrets.js';
 
 /** The parts of the request that are needed to handle a failure. */
 interface FailedRequest {
@@ -50,7 +51,10 @@ export function notReadyError(
   const members = readiness.causes.map(({ member, cause }) => {
     const view = ensemble.members.find(({ id }) => id === member);
     const tail = view ? selectRelevantLog(view) : [];
-    return { member, cause, log: tail.filter(isInformativeLine).slice(-MAX_LOG_LINES) };
+    const details = view?.observed?.details;
+    const secrets = details && listSecrets(details);
+    const lastLines = tail.filter(isInformativeLine).slice(-MAX_LOG_LINES);
+    return { member, cause, log: lastLines.map((line) => redactOutput(line, secrets)) };
   });
   const memberLines = members.map(({ member, cause, log }) =>
     [`  member ${member}: ${cause}`, ...log.map((line) => `    | ${line}`)].join('\n'),

@@ -1,6 +1,7 @@
 /**
  * Removes secrets from data that is shown or exported: values of keys that look secret, and known secrets anywhere.
- * Pure.
+ * These rules also decide which settings an ensemble conceals, which is a stored format. So a rule for the output of
+ * applications belongs in `application-secrets.ts`. Pure.
  */
 
 export const REDACTED = '<redacted>';
@@ -13,9 +14,6 @@ const SECRET_KEY = /(password|passwd|passphrase|secret|credential|(?<!throttle_)
 
 /** Returns whether a key's value is a secret. The super user's digest is one, because it allows offline guessing. */
 export const isSecretKey = (key: string): boolean => SECRET_KEY.test(key) || /superDigest/i.test(key);
-
-/** The names of secrets that are usual for applications, but not for the settings of ZooKeeper. */
-export const SECRET_VARIABLE = /((API|ACCESS|PRIVATE)_?KEY|_PASS|_PWD)$/i;
 
 /**
  * Matches `name=value` and `name: value` in any text, such as JVM flags or the users of a JAAS file. The match starts

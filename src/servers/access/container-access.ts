@@ -25,6 +25,7 @@ import type {
 import { openFilesThroughShell } from './shell-files.js';
 import { Shell, type Scope, type ShellProcess } from './shell.js';
 import { Unavailable } from './unavailable.js';
+import { listSecrets, redactOutput } from '../../runtime/text/application-secrets.js';
 
 const NETWORKS_WITHOUT_ADDRESS = ['host', 'none'];
 
@@ -63,7 +64,8 @@ export class ContainerAccess implements ServerAccess {
 
   async readLog(options: LogOptions = {}): Promise<ServerLog | Unavailable> {
     const lines = await collectLog(this.streamLog(createLogCursor(), options));
-    return lines instanceof Unavailable ? lines : { lines, readClock: () => this.engine.readClock() };
+    if (lines instanceof Unavailable) return lines;
+    return { lines, secrets: this.#details && listSecrets(this.#details), readClock: () => this.engine.readClock() };
   }
 
   async *streamLog({ position }: LogCursor, options: Partial<LogStreamOptions>): LogStream {
@@ -146,7 +148,7 @@ function toRuntime(container: ContainerDetails): ServerRuntime {
           isFixed: Boolean(network.fixedAddress),
         })),
       configuredPorts: container.configuredPorts.map(({ containerPort }) => containerPort),
-      healthCheckOutput: container.lastHealthCheck?.output ?? '',
+      healthCheckOutput: redactOutput(container.lastHealthCheck?.output ?? '', listSecrets(container)),
     },
   };
 }

@@ -165,6 +165,8 @@ export interface FilePosition {
 export interface ServerLog {
   /** The lines, each with its time in ISO 8601 format if that was recorded separately from the text. */
   readonly lines: readonly { readonly line: string; readonly time?: string }[];
+  /** The values of the server's secret variables, if they are known. A quote from the log must not show them. */
+  readonly secrets?: readonly string[];
   /** Returns the current time of the clock that has timed the lines, in Unix milliseconds. */
   readClock(): Promise<number>;
 }

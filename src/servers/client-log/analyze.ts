@@ -82,7 +82,7 @@ export function analyzeClientLog(allEntries: readonly LogEntry[]): ClientAnalysi
   const failure = allEntries.findLast(
     (entry) => entry.lineIndex > connectedAt && mentionsFailure(entry.text) && !matchRow(entry),
   );
-  const unknownFailure = failure && quoteLog(withoutUserData(failure).message);
+  const unknownFailure = failure && quoteLog(withoutUserData(failure).message, failure.secrets);
   return {
     entries,
     connects,
@@ -114,7 +114,7 @@ function findUnknownExit(sinceConnect: readonly LogEntry[], clientEntries: reado
   if (!fatal || (sinceConnect.at(-1)?.timeMs ?? NaN) - fatal.timeMs > MAX_SHUTDOWN_MS) return undefined;
   if (clientEntries.some((entry) => entry.lineIndex === fatal.lineIndex && matchRow(entry))) return undefined;
   const { message, exceptions } = withoutUserData(fatal);
-  return quoteLog(exceptions.at(-1) ?? message);
+  return quoteLog(exceptions.at(-1) ?? message, fatal.secrets);
 }
 
 /**
@@ -142,7 +142,7 @@ function toProblem(series: readonly Incident[], connects: readonly Connect[]): C
   const isBeforeFirstSession = recovery !== undefined && recovery === connects[0] && first.session === undefined;
   return {
     row: first.row,
-    quote: quoteLog(first.line),
+    quote: quoteLog(first.line, first.entry.secrets),
     first: first.entry,
     last: last.entry,
     count: series.length,

@@ -3,7 +3,7 @@ import { COMPOSE_LABEL, isOneOff, readLogHead, type ContainerDetails, type Engin
 import { messageOf } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import { toLogTime } from '../../runtime/text/log-time.js';
-import { isSecretKey, Redactor, SECRET_VARIABLE } from '../../runtime/text/redact.js';
+import { listSecrets } from '../../runtime/text/application-secrets.js';
 import {
   ContainerAccess,
   inspectAll,
@@ -115,13 +115,9 @@ async function readClient(
 const hasConnectionString = ({ env, command }: ContainerDetails): boolean =>
   [...Object.keys(env), ...command].some((word) => /zookeeper|zk[_-]?host|:2181\b/i.test(word));
 
-function analyzeLines(lines: ServerLog['lines'], { env }: ContainerDetails): ClientAnalysis | undefined {
+function analyzeLines(lines: ServerLog['lines'], container: ContainerDetails): ClientAnalysis | undefined {
   // Parsing costs much more than this search, and most containers are no clients.
   if (!lines.some(({ line }) => isClientEntry({ text: line, message: line }))) return undefined;
-  const analysis = analyzeClientLog(withLibraryFrames(analyzeLog(lines).entries, lines));
-  const redactor = new Redactor(
-    Object.entries(env).flatMap(([name, value]) => (isSecretKey(name) || SECRET_VARIABLE.test(name) ? value : [])),
-  );
-  const problems = analysis.problems.map((problem) => ({ ...problem, quote: redactor.text(problem.quote) }));
-  return { ...analysis, problems };
+  const { entries } = analyzeLog(lines, { secrets: listSecrets(container) });
+  return analyzeClientLog(withLibraryFrames(entries, lines));
 }

@@ -1,5 +1,5 @@
 /** Reads single facts from the status of a pod. Pure. */
-import { Redactor } from '../../runtime/text/redact.js';
+import { redactOutput } from '../../runtime/text/application-secrets.js';
 import type { ContainerExit } from '../access/index.js';
 import type { ContainerStatus, Pod } from './objects.js';
 
@@ -7,8 +7,7 @@ const MAX_DETAIL_LENGTH = 300;
 
 /** Returns a text of Kubernetes on one line. It may quote a command or its output, so secrets are redacted. */
 export function toDetail(text: string | undefined): string | undefined {
-  const line = new Redactor([])
-    .text(text ?? '')
+  const line = redactOutput(text ?? '')
     .replace(/\s+/g, ' ')
     .trim()
     .replace(/\.$/, '');

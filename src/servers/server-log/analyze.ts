@@ -50,6 +50,7 @@ export interface AnalysisOptions {
   readonly nowMs?: number;
   /** The state of the server. By default it is read from the log. */
   readonly state?: ServerState;
+  readonly secrets?: LogEntry['secrets'];
 }
 
 /** How long an incident is reported after it was logged. */
@@ -74,7 +75,7 @@ export function analyzeLog(input: readonly LogInput[], options: AnalysisOptions 
   const lines = input.flatMap(({ line, time }) =>
     toPlainLines(toPlainText(line)).map((plain) => ({ line: plain, time })),
   );
-  const entries = splitEntries(lines);
+  const entries = splitEntries(lines, options.secrets);
   const state = options.state ?? stateAtEnd(entries);
   const nowMs = options.nowMs ?? entries.at(-1)?.timeMs ?? NaN;
   const log = { lines, entries, state, nowMs };
@@ -187,7 +188,9 @@ function toFinding(
   { entries, nowMs }: Log,
   explainsOutage: boolean,
 ): LogFinding {
-  const quoted = Object.fromEntries(Object.entries(captures).map(([name, text]) => [name, text && quoteLog(text)]));
+  const quoted = Object.fromEntries(
+    Object.entries(captures).map(([name, text]) => [name, text && quoteLog(text, entry.secrets)]),
+  );
   const ageMs = Math.max(nowMs - entry.timeMs, 0);
   return {
     kind: pattern.kind,

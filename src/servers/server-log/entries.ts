@@ -25,6 +25,8 @@ export interface LogEntry {
   readonly message: string;
   /** The class and the text of each exception. The root cause comes last. */
   readonly exceptions: readonly string[];
+  /** The values of the container's secret variables. Patterns need the original text, so only quotes omit them. */
+  readonly secrets?: readonly string[];
 }
 
 interface OpenEntry extends LogEntry {
@@ -48,7 +50,7 @@ const EXCEPTION_LINE =
   /^(?:! )?(?:Caused by: |Exception in thread "[^"]*" )?((?:[a-z]\w*\.)*[A-Z][\w$]*(?:Exception|Error)\b.*|kazoo\.exceptions\..*)/;
 const QUOTES_USER_TEXT = /Got user-level KeeperException|environment:[\w.]+=/;
 
-export function splitEntries(lines: readonly LogInput[]): LogEntry[] {
+export function splitEntries(lines: readonly LogInput[], secrets?: LogEntry['secrets']): LogEntry[] {
   const entries: OpenEntry[] = [];
   let isInTraceback = false;
   for (const [lineIndex, { line, time }] of lines.entries()) {
@@ -64,7 +66,7 @@ export function splitEntries(lines: readonly LogInput[]): LogEntry[] {
     else if (last && continuesEntry(last, text, timeMs)) addException(last, text, exception);
     else entries.push({ ...NO_FIELDS, text, lineIndex, timeMs, message: text, exceptions: [exception] });
   }
-  return entries;
+  return secrets?.length ? entries.map((entry) => ({ ...entry, secrets })) : entries;
 }
 
 const NO_FIELDS = { level: '', logger: '', thread: '' };

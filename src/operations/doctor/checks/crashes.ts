@@ -26,11 +26,12 @@ export function keepsCrashing(server: ServerFacts, facts: Facts): boolean {
 
 /** Adds to the description of an exit what the container has logged just before it. */
 export function withLastLines(exit: string, server: ServerFacts): string {
-  const lines = selectEndedRun(server).flatMap(({ message, exceptions }) => [message, ...exceptions.slice(-1)]);
+  const run = selectEndedRun(server);
+  const lines = run.flatMap(({ message, exceptions }) => [message, ...exceptions.slice(-1)]);
   const distinct = new Set(lines.filter(isInformativeLine).toReversed());
   const quotes: string[] = [];
   for (const line of [...distinct].slice(0, MAX_LAST_LINES)) {
-    const quote = `"${quoteLog(line)}"`;
+    const quote = `"${quoteLog(line, run[0]?.secrets)}"`;
     if (quotes.length > 0 && quotes.join('').length + quote.length > MAX_QUOTE_LENGTH) break;
     quotes.unshift(quote);
   }

@@ -140,7 +140,8 @@ export function checkSavedLog(
   const advice = 'Save more of the log, at level INFO, or query the server with --connect';
   if (groups.some(({ isRecent }) => isRecent))
     return unknown('the log has only harmless warnings, but does not show whether the server is serving', advice);
-  const lastLine = quoteLog(analysis.entries.at(-1)?.message ?? '');
+  const last = analysis.entries.at(-1);
+  const lastLine = quoteLog(last?.message ?? '', last?.secrets);
   return unknown(
     `the log has no recent warning, but does not show whether the server is serving. It ends with "${lastLine}"`,
     advice,

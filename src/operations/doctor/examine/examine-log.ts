@@ -31,7 +31,7 @@ export async function examineLog(
   // A server logs nothing when it is stopped, so its last failures to reach its peers would look current.
   const hasEnded = (await stopped)?.listeningHosts.length === 0;
   const state = hasEnded ? 'stopped' : findKnownState(runtime, health);
-  return refineFindings(analyzeLog(log.lines, { nowMs, state }));
+  return refineFindings(analyzeLog(log.lines, { nowMs, state, secrets: log.secrets }));
 }
 
 /**

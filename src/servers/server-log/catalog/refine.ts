@@ -14,7 +14,7 @@ function refine(finding: LogFinding): LogFinding {
   const known = classify(entry);
   const root = entry.exceptions.at(-1);
   if (known?.fix === undefined || root === undefined) return finding;
-  const quote = quoteLog(root.replace(/^(?:\w+[.$])+/, ''));
+  const quote = quoteLog(root.replace(/^(?:\w+[.$])+/, ''), entry.secrets);
   const note = /\w[ \t]+$/.test(root) ? ', which ends with a space' : '';
   const cause = `${known.explanation} ("${quote}"${note})`;
   if (kind === 'exception') return { ...finding, kind: 'other', cause, fix: { general: known.fix } };

@@ -89,12 +89,12 @@ function findMinStallMs(entries: readonly LogEntry[]): number {
   return syncLimitMs > 0 ? syncLimitMs / 2 : DEFAULT_MIN_STALL_MS;
 }
 
-function readFault(pattern: LogPattern, { text, timeMs }: LogEntry): Fault[] {
+function readFault(pattern: LogPattern, { text, timeMs, secrets }: LogEntry): Fault[] {
   const found = pattern.regex.exec(text);
   if (!found) return [];
   const captures = found.groups ?? {};
   if (pattern.accepts?.(captures) === false) return [];
-  const cause = quoteLog(pattern.cause(captures));
+  const cause = quoteLog(pattern.cause(captures), secrets);
   const durationMs = Number(captures['ms'] ?? 0);
   return [{ kind: pattern.kind, cause, fix: String(pattern.fix(captures).general), timeMs, durationMs }];
 }

@@ -4,6 +4,7 @@ import type { ContainerDetails, Engine } from '../../../engine/index.js';
 import { versionOf } from './delivery-source.js';
 import { runInContainer } from './run-in-container.js';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
+import { listSecrets, redactOutput } from '../../../runtime/text/application-secrets.js';
 
 export type AfterDelivery =
   | { readonly kind: 'nothing' }
@@ -44,19 +45,20 @@ export async function notifyProgram(
       await engine.restartContainer(container.id);
       return undefined;
     case 'command':
-      await runCommand(engine, container.id, after.line, { timeoutMs, isSecret });
+      await runCommand(engine, container, after.line, { timeoutMs, isSecret });
       return undefined;
   }
 }
 
 async function runCommand(
   engine: Engine,
-  containerId: string,
+  container: ContainerDetails,
   line: string,
   { timeoutMs, isSecret }: NotifyOptions,
 ): Promise<void> {
-  const { exitCode, output } = await runInContainer(engine, line, { containerId, timeoutMs });
+  const { exitCode, output: rawOutput } = await runInContainer(engine, line, { containerId: container.id, timeoutMs });
   if (exitCode === 0) return;
+  const output = redactOutput(rawOutput, listSecrets(container));
   const lastLine = isSecret ? '' : (output.split('\n').at(-1) ?? '');
   const suffix = lastLine === '' ? '' : `: ${lastLine}`;
   throw new ZkdError('failure', `"${line}" exited with code ${exitCode}${suffix}`, {

@@ -1,20 +1,14 @@
 /** Keeps secret `SERVICE_` variables out of the metadata of records, which every client can read. Pure. */
 import type { ContainerDetails } from '../../../engine/index.js';
-import { hasCredentials } from '../../../runtime/text/credentials.js';
-import { isSecretSetting, SECRET_VARIABLE } from '../../../runtime/text/redact.js';
+import { isSecretVariable } from '../../../runtime/text/application-secrets.js';
 
 type Variables = ContainerDetails['env'];
 
 /** Matches the variables that become metadata, unlike those that describe the instance. */
 const METADATA_VARIABLE = /^SERVICE_(?!(\d+_)?(NAME|ID|TAGS|IGNORE)$)/;
-/** The values that are usual for applications, but not for the settings of ZooKeeper. */
-const SECRET_VALUE = /(api|access|private)[_-]?key=|\bBearer \S/i;
 
-function isSecretMetadata([name, value]: readonly [string, string]): boolean {
-  if (!METADATA_VARIABLE.test(name) || value === '') return false;
-  if (SECRET_VARIABLE.test(name) || SECRET_VALUE.test(value)) return true;
-  return isSecretSetting(name, value) || hasCredentials(value);
-}
+const isSecretMetadata = ([name, value]: readonly [string, string]): boolean =>
+  METADATA_VARIABLE.test(name) && isSecretVariable(name, value);
 
 export const withoutSecretMetadata = (env: Variables): Variables =>
   Object.fromEntries(Object.entries(env).filter((variable) => !isSecretMetadata(variable)));

@@ -8,7 +8,7 @@ import {
 } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
-import { Redactor } from '../../../runtime/text/redact.js';
+import { listSecrets, redactOutput } from '../../../runtime/text/application-secrets.js';
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { explainMissing, readAgentView, type MissingRecord } from '../agent/explain-missing.js';
@@ -82,7 +82,7 @@ function describeFailedCheck(container: ContainerDetails): string[] | undefined 
   const { lastHealthCheck } = container;
   if (effectiveHealth(container) === null || !lastHealthCheck || lastHealthCheck.hasPassed) return undefined;
   const line = lastHealthCheck.output?.trim().split('\n').at(-1);
-  return line ? [`health check: ${new Redactor([]).text(line)}`] : [];
+  return line ? [`health check: ${redactOutput(line, listSecrets(container))}`] : [];
 }
 
 /** Describes the last crash of a container that is running again by now. */
@@ -100,7 +100,7 @@ async function describeRecentRestart(
   return problem === undefined ? restart : `${restart}; ${problem}`;
 }
 
-function causeOf(
+export function causeOf(
   container: ContainerDetails | undefined,
   record: Registration | undefined,
   missing: MissingRecord | undefined,

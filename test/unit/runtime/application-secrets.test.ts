@@ -1,0 +1,48 @@
+import { describe, expect, it } from 'vitest';
+import { listSecrets, redactOutput } from '../../../src/runtime/text/application-secrets.js';
+import { isSecretSetting } from '../../../src/runtime/text/redact.js';
+
+const redact = (text: string, env: Record<string, string>): string =>
+  redactOutput(text, listSecrets({ image: 'postgres:17', env }));
+
+describe('the output of an application', () => {
+  it.each([
+    'STRIPE_API_KEY=hunter2 next',
+    'DB_PASS: hunter2',
+    '{"accessKey": "hunter2 x"}',
+    'X-Api-Key: hunter2',
+    'Authorization: Basic hunter2',
+    'token: Bearer hunter2',
+    'cannot connect to app:hunter2@tcp(db:3306)/shop',
+    'started with --db-password hunter2',
+  ])('loses the secret of "%s" without any variable', (line) => {
+    expect(redactOutput(line)).not.toContain('hunter2');
+  });
+
+  it.each([
+    [{ DB_PASSWORD: 'hunter2' }, 'wrong: hunter2.', 'wrong: <redacted>.'],
+    [{ DB_PASS: 'two words, one' }, 'DB_PASS=two words, one!', 'DB_PASS=<redacted>'],
+    [{ DATABASE_URL: 'postgres://app:s3cr3t-pw@db/shop' }, 'login with s3cr3t-pw', 'login with <redacted>'],
+    [{ JAVA_OPTS: '-Xmx1g -Ddb.password=s3cr3t-pw' }, 'tried s3cr3t-pw', 'tried <redacted>'],
+    [{ TLS_PRIVATE_KEY: 'first-line\nsecond-line' }, 'bad key: second-line', 'bad key: <redacted>'],
+    [{ AUTH_TOKEN: 'a/b+c"defgh' }, 'GET /?t=a%2Fb%2Bc%22defgh, "a/b+c\\"defgh"', 'GET /?t=<redacted>, "<redacted>"'],
+    [{ A_TOKEN: 'abcdefgh', B_TOKEN: 'abcdefgh-ijkl' }, 'abcdefgh-ijkl', '<redacted>'],
+  ])('loses the values of %o', (env, line, expected) => {
+    expect(redact(line, env)).toBe(expected);
+  });
+
+  it.each([
+    [{ MODE: 'production' }, 'running in production'],
+    [{ POSTGRES_PASSWORD: 'postgres' }, 'role "postgres" does not exist'],
+    [{ KEYSTORE_PASSWORD: 'password' }, 'keystore password was incorrect'],
+    [{ TOKEN_REQUIRED: 'true', DB_PASS: 'test' }, 'true for the latest release'],
+    [{ DB_PASSWORD_FILE: '/run/secrets/db' }, 'cannot read /run/secrets/db'],
+    [{}, 'Bearer token is missing for sasl:kafka@example.com in web:1@sha256:abc [main:QuorumPeer@12]'],
+  ])('keeps what is no secret with %o', (env, line) => {
+    expect(redact(line, env)).toBe(line);
+  });
+});
+
+it.each(['my.api_key', 'db_pass'])('an ensemble still stores the setting %s in its labels', (key) => {
+  expect(isSecretSetting(key, 'Bearer value')).toBe(false);
+});

@@ -1,0 +1,43 @@
+/** The quotes from a container's log and health check omit the values of its secret variables. */
+import { expect, it } from 'vitest';
+import { ContainerAccess, requireAvailable } from '../../../../src/servers/access/index.js';
+import { analyzeClientLog } from '../../../../src/servers/client-log/analyze.js';
+import { analyzeLog } from '../../../../src/servers/server-log/analyze.js';
+import { FakeEngine } from '../../../fakes/fake-engine.js';
+
+const SECRET = 'correct-horse';
+
+async function accessWithLog(...lines: string[]): Promise<ContainerAccess> {
+  const engine = new FakeEngine();
+  engine.addImage('app:1');
+  const id = await engine.createContainer({ name: 'app', image: 'app:1', env: { STORE_PASS: SECRET } });
+  await engine.startContainer(id);
+  for (const line of lines) engine.log(id, line);
+  engine.setHealth(id, 'unhealthy', `rejected ${SECRET}`);
+  return new ContainerAccess(engine, (await engine.findContainer(id)) ?? id);
+}
+
+async function analyze(...lines: string[]) {
+  const log = requireAvailable(await (await accessWithLog(...lines)).readLog());
+  return analyzeLog(log.lines, { state: 'stopped', secrets: log.secrets });
+}
+
+it("a server's last exception", async () => {
+  const { findings } = await analyze(
+    '2026-01-01 10:00:00,000 [myid:] - ERROR [main:o.a.z.s.q.QuorumPeerMain@114] - Unexpected exception, exiting abnormally',
+    `java.lang.IllegalStateException: cannot use ${SECRET}`,
+  );
+  expect(findings[0]?.cause).toContain('cannot use <redacted>');
+});
+
+it("a client's fatal error, even if the quote ends within the secret", async () => {
+  const { entries } = await analyze(`Exception in thread "main" java.lang.Error: ${'x'.repeat(250)} ${SECRET} failed`);
+  const { unknownExit } = analyzeClientLog(entries);
+  expect(unknownExit).toContain('xxx <');
+  expect(unknownExit).not.toContain('corr');
+});
+
+it('the output of a health check', async () => {
+  const { container } = requireAvailable(await (await accessWithLog()).readRuntime());
+  expect(container?.healthCheckOutput).toBe('rejected <redacted>');
+});
