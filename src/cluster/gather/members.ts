@@ -12,7 +12,7 @@ import { needsHealth, planEnsemble, type Plan, type PlanRequest } from '../plan/
 import type { EnsembleRecord } from '../model/record.js';
 import { checkSettings } from '../model/check-settings.js';
 import { findCustomSettingWarnings } from '../model/custom-settings.js';
-import { DEFAULT_SETTINGS, mergeSettings } from '../model/settings.js';
+import { DEFAULT_SETTINGS, mergeSettings, SETTINGS } from '../model/settings.js';
 import { findSettingWarning } from '../model/server-settings.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { refuseUnreachableCreation } from '../plan/reachability-guards.js';
@@ -23,6 +23,7 @@ import { concealExplicitSettings } from './private-values.js';
 import { planSecurity } from './security.js';
 import type { EarlierChoices, UpContext } from './up-context.js';
 import type { ActionContext } from '../../action-context.js';
+import { findHeapWarnings } from '../member/container-spec.js';
 
 /**
  * Makes the plan for the current members; new members join in a later stage. If some members have to be replaced,
@@ -77,6 +78,8 @@ async function warnAboutSettings(
   { record }: ObservedEnsemble,
   { engine, observer }: ActionContext,
 ): Promise<void> {
+  const heapBytes = explicitSettings.heapBytes ?? record?.settings.heapBytes ?? SETTINGS.heapBytes.default;
+  for (const warning of findHeapWarnings(explicitSettings.javaOptions ?? '', heapBytes)) observer.warn(warning);
   const stored = record?.image.id === creation.image.id ? {} : record?.settings.set;
   const settings = Object.entries({ ...stored, ...explicitSettings.set });
   const keys = settings.flatMap(([key, value]) => (value === '' ? [] : [key]));

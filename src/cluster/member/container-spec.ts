@@ -26,6 +26,8 @@ const INITIAL_HEAP_MIB = 64;
 
 const COLLECTOR_OPTION = /-XX:\+Use(Serial|Parallel(Old)?|G1|Z|Shenandoah|Epsilon|ConcMarkSweep)GC\b/;
 const MAX_HEAP_OPTION = /-Xmx|-XX:MaxHeapSize=/;
+const DERIVED_MAX_HEAP_OPTION = /-XX:(?:(?:Max|Min|DefaultMax)RAM\w*|ErgoHeapSizeLimit|\+AggressiveHeap)/g;
+const DERIVED_INITIAL_HEAP_OPTION = /-XX:InitialRAM\w+/g;
 
 /**
  * Returns Java options for a fast startup. Options that conflict with `userOptions` are left out, because Java does not
@@ -39,6 +41,14 @@ function quickStartOptions(heapMib: number, userOptions: string): string[] {
     ...(MAX_HEAP_OPTION.test(userOptions) ? [] : [`-Xms${Math.min(INITIAL_HEAP_MIB, heapMib)}m`]),
     `-XX:MetaspaceSize=${INITIAL_HEAP_MIB}m`,
   ];
+}
+
+/** Warns about the options from which Java would derive a size of the heap, if zkd did not set that size. */
+export function findHeapWarnings(userOptions: string, heapBytes: number): string[] {
+  const setsInitialHeap = heapBytes <= SMALL_HEAP_BYTES && !MAX_HEAP_OPTION.test(userOptions);
+  const patterns = [DERIVED_MAX_HEAP_OPTION, ...(setsInitialHeap ? [DERIVED_INITIAL_HEAP_OPTION] : [])];
+  const names = patterns.flatMap((pattern) => userOptions.match(pattern) ?? []);
+  return names.map((name) => `Java option ${name} does not size the heap, because zkd overrides it. Use --heap SIZE`);
 }
 
 /** Returns a server's Java options. The user's options come last, so that they override zkd's. */

@@ -28,6 +28,8 @@ export function variableWarnings(reference: string, { env = {} }: ImageSummary):
     .map(([variable, flag]) => `${variable} of image ${reference} has no effect in a member; use ${flag} instead`);
   if (env['JVMFLAGS']?.includes('-Xmx'))
     warnings.push(`JVMFLAGS of image ${reference} sets the heap size, which overrides --heap but not the memory limit`);
+  else if (env['JVMFLAGS']?.includes('-XX:MaxRAM'))
+    warnings.push(`JVMFLAGS of image ${reference} does not size the heap, because zkd overrides it. Use --heap SIZE`);
   return warnings;
 }
 
