@@ -11,7 +11,12 @@ import type { TerminalInputs } from './terminal/terminal.js';
 
 /** An output stream, with the properties that matter if it is a terminal. */
 export type OutputStream = Pick<NodeJS.WriteStream, 'write'> &
-  TerminalInputs['stdout'] & { readonly columns?: number; readonly rows?: number; readonly writableLength?: number };
+  TerminalInputs['stdout'] & {
+    readonly columns?: number;
+    readonly rows?: number;
+    readonly writableLength?: number;
+    readonly fd?: number;
+  };
 
 /** An input stream, with only the methods for reading. A terminal can also be switched to raw mode. */
 export type InputStream = TerminalInputs['stdin'] &

@@ -49,16 +49,21 @@ export async function step<T>(
   }
 }
 
+/** Returns a function that passes each text on only once. */
+export function withoutRepetitions(warn: StepObserver['warn']): StepObserver['warn'] {
+  const reported = new Set<string>();
+  return (text, urgency) => {
+    if (!reported.has(String(text))) warn(text, urgency);
+    reported.add(String(text));
+  };
+}
+
 /** Returns an observer that drops each warning that it has reported before. */
 export function warnOnce(observer: StepObserver): StepObserver {
-  const reported = new Set<string>();
   return {
     start: (name, summary) => observer.start(name, summary),
     end: (name, outcome, note) => observer.end(name, outcome, note),
     update: (name, note) => observer.update(name, note),
-    warn(text, urgency) {
-      if (!reported.has(String(text))) observer.warn(text, urgency);
-      reported.add(String(text));
-    },
+    warn: withoutRepetitions((text, urgency) => observer.warn(text, urgency)),
   };
 }

@@ -36,8 +36,6 @@ export function withExplanation(error: ZkdError, { unregistered, agent }: Explan
 }
 
 export abstract class RegistryCommand<Result extends object> extends SessionCommand<Result> {
-  readonly #warnings = new Set<string>();
-
   /**
    * Reads the registry and the engine in parallel. If the engine is unavailable, prints a warning and returns the
    * registrations without container states.
@@ -72,21 +70,16 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
 
   protected reportUnregistered(unregistered: readonly Unregistered[]): void {
     for (const { container, cause } of unregistered.slice(0, MAX_NAMED))
-      this.#warnOnce(`${container} is not registered: ${cause}`);
+      this.output.printWarningOnce(`${container} is not registered: ${cause}`);
     if (unregistered.length > MAX_NAMED)
-      this.#warnOnce(`Use --json to see all ${unregistered.length} missing instances`);
+      this.output.printWarningOnce(`Use --json to see all ${unregistered.length} missing instances`);
   }
 
   /** Prints the warnings about the records. If some cannot be read, the exit code becomes `partial`. */
   protected reportProblems({ warnings, denied }: Pick<Registrations, 'warnings' | 'denied'>): void {
-    for (const warning of warnings) this.#warnOnce(warning);
-    for (const path of denied) this.#warnOnce(`"${path}" is not shown: its ACL denies access`);
+    for (const warning of warnings) this.output.printWarningOnce(warning);
+    for (const path of denied) this.output.printWarningOnce(`"${path}" is not shown: its ACL denies access`);
     if (denied.length > 0) this.setExitCode('partial');
-  }
-
-  #warnOnce(text: string): void {
-    if (!this.#warnings.has(text)) this.output.printWarning(text);
-    this.#warnings.add(text);
   }
 
   /** Reads the containers of the engine. If the engine is unavailable, warns once and returns undefined. */

@@ -6,7 +6,7 @@ import { setImmediate } from 'node:timers/promises';
 import { formatJson } from '../../runtime/text/encode-text.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
+import { withoutRepetitions, type StepObserver } from '../../runtime/step-observer.js';
 import { isAboutApplications, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { OutputFormat } from '../flags/common/output.js';
 import { causeOf, formatFailure, type Failure } from '../failure.js';
@@ -23,6 +23,7 @@ import { describeTerminal, widthOf, type Terminal } from '../terminal/terminal.j
 import { wrapLine, wrapMessage } from '../terminal/wrap.js';
 import { maskCredentials } from '../../runtime/text/credentials.js';
 import { SuggestionRenderer } from './suggestion-renderer.js';
+import { isSameFile } from '../terminal/same-file.js';
 
 /** The result of a command that has already written its JSON documents, one per line. */
 export type Streamed = Record<string, never>;
@@ -240,8 +241,19 @@ export class Output {
     this.#context.stderr.write(`${asMessage(message)}\n`);
   }
 
+  /** Whether a script has merged the JSON document with stderr. It can parse the document only if nothing is added. */
+  get #isJsonMerged(): boolean {
+    return this.isJson && isSameFile(this.#context.stdout, this.#context.stderr);
+  }
+
+  /** With `--json`, says why a result is negative, because a failed job's log may show nothing but stderr. */
+  explainNegativeJson(lines: readonly string[]): void {
+    if (this.isJson && !this.#isJsonMerged) this.printInfo(lines.join('\n  '));
+  }
+
   /** Writes the failure of the command to stderr, with its cause and its suggestions. */
   printFailure(failure: Failure, error: Error): void {
+    if (this.#isJsonMerged) return;
     const { stderr } = this.#context;
     const cause = maskCredentials(causeOf(error), this.#options.getUserInput());
     stderr.write(`${formatFailure(failure, cause, this.style.stderr, widthOf(stderr))}\n`);
@@ -251,6 +263,9 @@ export class Output {
     if (isAboutApplications(warning)) return this.printUrgentWarning(warning);
     for (const text of this.#renderWarning(warning)) this.printInfo(text);
   }
+
+  /** Prints a warning unless this method has printed it before. Use it in work that is repeated. */
+  readonly printWarningOnce: (warning: Suggestion) => void = withoutRepetitions((text) => this.printWarning(text));
 
   /** Prints a warning even with `--quiet`. It is for data at risk, which an unattended job must not hide. */
   printUrgentWarning(warning: Suggestion): void {

@@ -14,6 +14,7 @@ import {
   selectUsable,
   type AddressedRegistration,
   type Explanation,
+  WAITING_FOR_AGENT,
 } from '../../services/registry/index.js';
 import { formatServer, type Condition, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -126,6 +127,8 @@ The address is a TCP port, unless the service has only UDP ports or you pass --t
       if (shortage && performance.now() - explainedAtMs >= EXPLAIN_INTERVAL_MS) {
         explanation = await this.explainMissing(flags, session, listing, { root, service });
         explainedAtMs = performance.now();
+        const needsAgent = explanation.agent === 'absent' && explanation.unregistered.length > 0;
+        if (flags.wait && needsAgent) this.output.printWarningOnce(WAITING_FOR_AGENT);
       }
       if (shortage) return withExplanation(shortage, explanation);
       if (flags.all) return selectUsable(candidates);

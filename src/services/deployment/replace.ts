@@ -11,6 +11,7 @@ import {
   runUnderLease,
   SERVICE_LABEL,
   START_AGENT,
+  WAITING_FOR_AGENT,
 } from '../registry/index.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 import { rollBack } from '../../runtime/rollback.js';
@@ -78,7 +79,9 @@ export async function replaceContainer(
  * ready.
  */
 export async function awaitAgent(old: ContainerSummary, context: DeploymentContext): Promise<void> {
-  const { signal, timeoutMs } = context;
+  const { observer, signal, timeoutMs } = context;
+  if (await isAgentRunning(context)) return;
+  observer.warn(WAITING_FOR_AGENT);
   if (await waitUntil(() => isAgentRunning(context), { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
   throw new ZkdError('timeout', `No agent is running to register a new container, so "${old.name}" was not stopped`, {
     suggestions: [START_AGENT],

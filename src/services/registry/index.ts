@@ -10,7 +10,7 @@ export { awaitStable, stabilityPeriodMs } from './run/await-stable.js';
 export { HealthWait, type HealthTimeout } from './run/health-wait.js';
 export { ContainerObserver, STOP_GRACE_MS } from './agent/container-observer.js';
 export { readDrift, type Drift } from './agent/drift.js';
-export { readNetworkRules, START_AGENT } from './agent/running-agent.js';
+export { readNetworkRules, START_AGENT, WAITING_FOR_AGENT } from './agent/running-agent.js';
 export {
   explainUnregistered,
   listEvidentlyUnregistered,

@@ -1,6 +1,6 @@
 /** An agent stores its rules in its lease, so that other commands can repeat its decisions. */
 import { hasCode } from '../../../errors.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { ADVERTISE_MODES } from '../records/advertise.js';
 import type { NetworkRules } from '../records/container-owner.js';
@@ -8,6 +8,7 @@ import type { RegistrationRules } from '../records/desired-records.js';
 import { agentLeasePath, readLeaseHolder } from './leader-lease.js';
 
 export const START_AGENT = cmd`zkd containers agent --explicit --detach`;
+export const WAITING_FOR_AGENT = advice`No agent is running to register containers, so zkd waits for one. To start it: ${START_AGENT}`;
 
 type PublishedRules = Pick<RegistrationRules, 'advertise' | 'isExplicit' | 'network' | 'hostAddress' | 'cluster'>;
 

@@ -1,13 +1,14 @@
 /** Waits until containers are registered and usable. */
 import type { Engine } from '../../../engine/index.js';
-import type { StepObserver } from '../../../runtime/step-observer.js';
+import { withoutRepetitions, type StepObserver } from '../../../runtime/step-observer.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import type { Registration } from '../records/join-containers.js';
+import type { EngineView, Registration } from '../records/join-containers.js';
 import { listRegistrations, viewEngine } from '../records/list-registrations.js';
 import { isRestartedOnPurpose } from '../records/announced-restarts.js';
 import { HealthWait, type HealthTimeout } from './health-wait.js';
 import { notReadyError, type AwaitedService } from './not-ready-error.js';
+import { WaitObstacles } from './wait-obstacles.js';
 
 export const POLL_INTERVAL_MS = 200;
 
@@ -22,6 +23,7 @@ export interface AwaitRequest extends AwaitedService, HealthTimeout {
 }
 
 export interface RegistrationCheck {
+  readonly view: EngineView;
   readonly registrations: readonly Registration[];
   /** Ids of the containers without a usable record. */
   readonly missing: readonly string[];
@@ -39,13 +41,18 @@ export async function awaitRegistered(
   request: AwaitRequest,
   wait: HealthWait = new HealthWait(request),
 ): Promise<void> {
-  let check: RegistrationCheck = { registrations: [], missing: [], exited: [] };
+  const warn = withoutRepetitions((text) => request.observer?.warn(text));
+  const obstacles = new WaitObstacles(session, request, warn);
+  let check!: RegistrationCheck;
   const poll = async (): Promise<'registered' | 'exited' | undefined> => {
     check = await checkRegistered(session, engine, request);
     if (check.missing.length === 0) return 'registered';
     if (check.exited.length > 0) return 'exited';
     request.onWait?.(check.missing.length);
-    for (const id of check.missing) wait.extendIfStarting(await engine.findContainer(id));
+    const containers = await Promise.all(check.missing.map((id) => engine.findContainer(id)));
+    const unready = containers.filter((container) => container !== undefined);
+    for (const container of unready) wait.extendIfStarting(container);
+    await obstacles.report(unready, check);
     return undefined;
   };
   const outcome = await wait.until(poll, POLL_INTERVAL_MS);
@@ -74,7 +81,7 @@ export async function checkRegistered(
   };
   const exited: string[] = [];
   for (const id of missing) if (await hasExited(id)) exited.push(id);
-  return { registrations, missing, exited };
+  return { view, registrations, missing, exited };
 }
 
 /** Returns whether the container has a usable record. A weight of 0 also counts, because it is deliberate. */

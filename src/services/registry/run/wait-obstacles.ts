@@ -1,0 +1,45 @@
+/** Reports what blocks a wait for records, while that wait continues. */
+import type { ContainerDetails } from '../../../engine/index.js';
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
+import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import { explainMissing, readAgentView } from '../agent/explain-missing.js';
+import { WAITING_FOR_AGENT } from '../agent/running-agent.js';
+import type { EngineView, Registration } from '../records/join-containers.js';
+import { effectiveHealth } from '../records/labels.js';
+import { causeOf, type AwaitedService } from './not-ready-error.js';
+
+/** The time between two searches. It is also what an agent gets to remove an old record, or to write a new one. */
+const SEARCH_INTERVAL_MS = 2000;
+
+interface Listing {
+  readonly view: EngineView;
+  readonly registrations: readonly Registration[];
+}
+
+export class WaitObstacles {
+  #searchedAtMs: number | undefined;
+
+  /** `warn` is called again for an obstacle that lasts. */
+  constructor(
+    private readonly session: ZooKeeperSession,
+    private readonly awaited: AwaitedService,
+    private readonly warn: (text: Suggestion) => void,
+  ) {}
+
+  /** Call this in each poll. It reports a missing agent at once, and other causes only after the first interval. */
+  async report(unready: readonly ContainerDetails[], { view, registrations }: Listing): Promise<void> {
+    const isFirst = this.#searchedAtMs === undefined;
+    if (performance.now() - (this.#searchedAtMs ?? -Infinity) < SEARCH_INTERVAL_MS) return;
+    this.#searchedAtMs = performance.now();
+    const { root, service } = this.awaited;
+    const agentView = await readAgentView(this.session, view, { root });
+    for (const container of unready) {
+      const record = registrations.find((registration) => registration.container?.id === container.id);
+      if (!record && agentView.agent.state === 'absent') this.warn(WAITING_FOR_AGENT);
+      const missing = explainMissing(container, registrations, agentView).find((entry) => entry.service === service);
+      const isStarting = container.state !== 'running' || effectiveHealth(container) === 'starting';
+      if (isFirst || isStarting || missing?.kind === 'unwritten') continue;
+      this.warn(`${container.name} is not ready yet: ${causeOf(container, record, missing)}`);
+    }
+  }
+}
