@@ -90,6 +90,12 @@ describe('a rejected flag or argument', () => {
     ['znode ls zk://a/x', '--connect HOST:PORT'],
     ['znode find / -name a', '--name REGEX'],
     ['znode find / -mtime +30', '--older-than'],
+    ['znode find / -iname a', 'both cases'],
+    ['znode set -s /a x', 'add --json'],
+    ['containers ls --format {{.Address}}', "zkd containers ls --json | jq -r '.containers[].address'"],
+    ['containers ls --format={{.ID}}:{{.Port}}', "jq -r '.containers[] | [.id, .port] | @tsv'"],
+    ['cluster ls -o go-template={{.Name}}', "zkd cluster ls --json | jq -r '.clusters[].name'"],
+    ['cluster inspect -f {{.State.Pid}}', 'zkd cluster inspect --json | jq .'],
   ])('in "%s" gets exactly one hint, with %s', async (line, pointer) => {
     const result = await run(line);
     expect(result).toMatchObject({ exitCode: 2, stdout: '', openings: [] });
@@ -299,7 +305,8 @@ describe('the hints', () => {
     const advice = suggestion.replace(SUGGESTED_COMMAND, '');
     for (const [usage, flag = ''] of advice.matchAll(/--([a-z-]+)(?: [A-Z\d][^ ,;]*| zkd\.yaml| write)?/g)) {
       for (const { name, flags, definition } of applicable) {
-        expect(flags, name).toContain(flag);
+        expect([...flags, 'json'], name).toContain(flag);
+        if (flag === 'json') continue;
         await expectToParse(withSamples(usage).split(' '), { flags: { [flag]: definition.flags[flag] } });
       }
     }

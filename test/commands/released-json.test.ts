@@ -11,6 +11,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { BUILTINS } from '../../src/cli/shell/builtins.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { RELEASED_JSON } from '../released/json-released.js';
+import { jsonFieldsTable } from '../released/json-help.js';
 import { jsonPage } from '../released/json-page.js';
 import { findJsonBreaks } from '../released/json-shapes.js';
 import { readJsonShapes } from '../released/json-types.js';
@@ -55,6 +56,10 @@ it('all types have names that a reader can tell apart, and no field is untyped',
 // Out of date after a change of a document: `npm run test:surface` writes it again.
 it('docs/json.md describes the documents as they are', async () => {
   await expect(jsonPage(shapes)).toMatchFileSnapshot('../../docs/json.md');
+});
+
+it('the help lists the fields as they are', async () => {
+  await expect(jsonFieldsTable(commands, shapes)).toMatchFileSnapshot('../../src/cli/help/json-fields.json');
 });
 
 it('the --result file has the fields of the first release if zkd itself fails', async () => {

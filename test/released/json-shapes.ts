@@ -67,6 +67,19 @@ const kindsOf = (type: Type): ReadonlySet<string> =>
 const partsOf = <Kind extends Part['kind']>(type: Type, kind: Kind) =>
   type.filter((part): part is Extract<Part, { readonly kind: Kind }> => part.kind === kind);
 
+/** Lists the objects in a document down to a depth, each with its path as jq writes it, and the names of its fields. */
+export function listObjects(shape: Fields | string, names: Names, maxDepth: number) {
+  const visit = (type: Type, path: string, depth: number): { path: string; names: string[] }[] =>
+    type.flatMap((part) => {
+      if (part.kind === 'list' || part.kind === 'map') return visit(part.of, `${path}[]`, depth);
+      if (part.kind !== 'object' || depth > maxDepth) return [];
+      const fields = Object.entries(part.fields);
+      const nested = fields.flatMap(([name, text]) => visit(parse(text, names), `${path}.${bare(name)}`, depth + 1));
+      return [{ path: path || '.', names: fields.map(([name]) => bare(name)) }, ...nested];
+    });
+  return visit(typeOf(shape, names), '', 0);
+}
+
 const NAMES: Readonly<Record<string, string>> = {
   map: 'an object with any keys',
   object: 'an object',

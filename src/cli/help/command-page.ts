@@ -6,6 +6,7 @@ import { commandsBelow, type Catalogue, type CommandHelp, type FlagHelp } from '
 import type { Block, Page } from './page.js';
 import { exitCodeRows, flagRows } from './rows.js';
 import { TARGET_FLAGS } from '../flags/target/names.js';
+import { findJsonFields } from './json-fields.js';
 
 /** The exit codes of every command. */
 const COMMON_EXIT_CODES: readonly ExitCodeName[] = [
@@ -19,6 +20,16 @@ const COMMON_EXIT_CODES: readonly ExitCodeName[] = [
 
 /** The shared flags that the short help names, because they select the target. */
 const NAMED_FLAGS = [...TARGET_FLAGS.toSorted(), 'to-cluster', 'to-connect'];
+
+/** The commands whose JSON scripts read most often, so that the short help also lists its fields. */
+const SCRIPTED_COMMANDS = [
+  'cluster up',
+  'cluster status',
+  'containers ls',
+  'lock inspect',
+  'leader inspect',
+  'znode stat',
+];
 
 const namesOf = (flags: readonly FlagHelp[]): string => flags.map(({ name }) => `--${name}`).join(', ');
 /** Returns the names for use in a sentence, with "and" before the last one. */
@@ -58,6 +69,7 @@ function learnMore({ sharedFlags, guide }: CommandHelp, showsAll: boolean): Bloc
 export function commandPage(command: CommandHelp, catalogue: Catalogue, options: { readonly showsAll: boolean }): Page {
   const { showsAll } = options;
   const isPossible = (name: ExitCodeName): boolean => COMMON_EXIT_CODES.includes(name) || command.exits.includes(name);
+  const showsFields = showsAll || SCRIPTED_COMMANDS.includes(command.name);
   const subcommands = commandsBelow(catalogue, command.name);
   return [
     { text: command.summary },
@@ -67,6 +79,7 @@ export function commandPage(command: CommandHelp, catalogue: Catalogue, options:
     { title: 'COMMANDS', rows: subcommands.map(({ name, summary }) => [name, summary]) },
     { title: 'EXAMPLES', lines: command.examples.flatMap((example) => [`# ${example.description}`, example.command]) },
     ...(showsAll ? allFlags(command) : shortFlags(command)),
+    { title: 'JSON FIELDS', rows: showsFields ? Object.entries(findJsonFields(command.name)) : [] },
     { title: 'EXIT CODES', rows: showsAll ? exitCodeRows(isPossible) : [] },
     learnMore(command, showsAll),
   ];

@@ -19,7 +19,9 @@ const commands = catalogue.commands.filter(({ isHidden }) => !isHidden);
 const style = await loadStyle(false);
 
 const countLines = (page: Page): number => renderPage(page, { style, width: 80 }).length;
-const lengthOf = (command: CommandHelp): number => countLines(commandPage(command, catalogue, { showsAll: false }));
+/** The list of JSON fields is generated, and has its own limit. */
+const lengthOf = (command: CommandHelp): number =>
+  countLines(commandPage(command, catalogue, { showsAll: false }).filter(({ title }) => title !== 'JSON FIELDS'));
 
 it(`the help of at least two thirds of the commands fits in ${USUAL_LINES} lines`, () => {
   const short = commands.filter((command) => lengthOf(command) <= USUAL_LINES);

@@ -4,6 +4,7 @@
  * destroy more than the original. Hints contain placeholders instead of the user's values, which may be secrets.
  */
 import { manualPage } from '../../../runtime/manual.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 
 /** Decides whether an alias applies, from the words between it and `--`, and from whether a command follows them. */
 type Condition = (words: readonly string[], hasCommand?: boolean) => boolean;
@@ -197,6 +198,13 @@ const hintsFor =
   (...topics: string[]) =>
   (words: string, ...suggestions: string[]): CommandHint => ({ words: words.split(' '), topics, suggestions });
 
+/** Returns the hints for verbs that only docker has for the containers of this topic. */
+const forDocker = (topic: string, verbs: string): CommandHint[] =>
+  verbs.split(' ').map((verb) => {
+    const listing = advice`To list the containers: ${cmd`zkd ${topic} ls`}`;
+    return hintsFor(topic)(verb, String(cmd`docker ${verb} CONTAINER`), String(listing));
+  });
+
 const topLevel = hintsFor('');
 const zkCli = hintsFor('', 'znode');
 const ensemble = hintsFor('', 'cluster');
@@ -209,6 +217,12 @@ export const COMPOSE = `To give a compose project an ensemble (see ${manualPage(
 const ZNODE_SHELL = 'For a prompt that accepts the commands of zkCli.sh: zkd znode shell';
 const ADD_REMOTE = 'To give a ZooKeeper a name: zkd remote add NAME --connect HOST:PORT';
 const RUN_SERVICE = 'zkd containers run IMAGE --service NAME --port PORT';
+const GREP = 'zkd znode find PATH --data REGEX --lines';
+const PURGE = 'To remove old snapshots and transaction logs: zkd cluster purge NAME';
+const REMOVE_UNUSED = [
+  'To find the ensembles that are stopped: zkd cluster ls',
+  'To remove one with its data: zkd cluster down NAME --volumes',
+];
 const STATUS = ['zkd cluster status', 'For any other ZooKeeper: zkd cluster status --connect HOST:PORT'];
 
 export const COMMAND_HINTS: readonly CommandHint[] = [
@@ -224,7 +238,8 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
   // zkCli.sh. Some of these are aliases if a valid path follows.
   zkCli('ls list ls2', 'zkd znode ls PATH'),
   zkCli('get', 'zkd znode get PATH'),
-  zkCli('set put', 'zkd znode set PATH DATA'),
+  zkCli('set', 'zkd znode set PATH DATA'),
+  zkCli('put', 'zkd znode set PATH DATA --parents'),
   zkCli('create', 'zkd znode create PATH DATA'),
   zkCli('delete del', 'zkd znode rm PATH'),
   zkCli('deleteall rmr', 'zkd znode rm PATH --recursive', 'Check the path: it must not end with a slash'),
@@ -232,17 +247,18 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
   zkCli('setAcl', 'zkd znode acl set PATH ACL'),
   zkCli('delquota', 'zkd znode quota rm PATH'),
   zkCli('addauth', `To authenticate a command, ${USE_AUTH}`, ZNODE_SHELL),
-  zkCli('printwatches removewatches', 'zkd znode watch PATH'),
+  zkCli('printwatches', 'zkd znode watch PATH'),
+  zkCli('removewatches', 'A watch ends with the command that has set it, so there is nothing to remove'),
   zkCli('getEphemerals', 'zkd znode find PATH --kind ephemeral'),
   zkCli('getAllChildrenNumber', 'To count, which can block a server with a large tree: zkd znode du PATH --count'),
   zkCli('reconfig', 'To add or remove members: zkd cluster up NAME --size N'),
-  zkCli('cd pwd whoami', ZNODE_SHELL),
-  zkCli('sync', SHELL),
+  zkCli('cd pwd sync whoami', ZNODE_SHELL),
   hintsFor('znode')('config', 'zkd znode get /zookeeper/config'),
   hintsFor('', 'cluster', 'znode')('zk-shell zk_shell', ZNODE_SHELL, SHELL),
 
   // zk-shell, zookeepercli, ClickHouse's client and Solr
-  zkCli('grep igrep search', 'zkd znode find PATH --data REGEX --lines'),
+  zkCli('grep search', GREP),
+  zkCli('igrep', `The search is case-sensitive, so write both cases of each letter, such as [Aa]: ${GREP}`),
   zkCli('mv mvr move rename', 'zkd znode mv FROM TO'),
   zkCli('upconfig upload', UPLOAD_FOLDER),
   zkCli('downconfig download', DOWNLOAD_FOLDER),
@@ -268,11 +284,13 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
     'For observers: zkd cluster up NAME --observers N',
   ),
   ensemble('rebuild replace resync', 'To let a member copy the data of the others: zkd cluster up NAME --rebuild N'),
-  ensemble('scale resize', 'zkd cluster up NAME --size N'),
-  ensemble('update upgrade', 'zkd cluster up NAME --image REFERENCE'),
+  ensemble('scale resize', 'zkd cluster up NAME --size N --no-create'),
+  ensemble('update upgrade', 'zkd cluster up NAME --image REFERENCE --no-create'),
   ensemble('destroy reset wipe', 'To remove an ensemble with its data: zkd cluster down NAME --volumes'),
   hintsFor('cluster')('delete', 'zkd cluster down NAME', 'To remove the data, too: zkd cluster down NAME --volumes'),
-  ensemble('cleanup compact prune', 'To remove old snapshots and transaction logs: zkd cluster purge NAME'),
+  ensemble('prune', ...REMOVE_UNUSED),
+  ensemble('compact', PURGE),
+  ensemble('cleanup', PURGE, ...REMOVE_UNUSED),
   ensemble('kill', 'To test a failure: zkd cluster fault kill leader --cluster NAME'),
   ensemble('pause', 'To test a failure: zkd cluster fault pause leader --cluster NAME'),
   ensemble('resume unpause', 'To end all faults: zkd cluster heal NAME'),
@@ -280,16 +298,20 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
     'close expire kill rm',
     "To expire a container's sessions: zkd cluster fault expire --container NAME --cluster NAME",
   ),
-  hintsFor('cluster')('port', 'zkd cluster env'),
+  hintsFor('cluster')('port', 'zkd cluster env NAME'),
   topLevel('backup', 'zkd cluster backup FILE --cluster NAME'),
   ensemble('snapshot', 'zkd cluster backup FILE --cluster NAME'),
 
   // Locks, services and configuration
-  hintsFor('lock')('acquire get', 'zkd lock run PATH -- COMMAND', 'To hold it until Ctrl-C: zkd lock hold PATH'),
+  hintsFor('lock')('acquire', 'zkd lock run PATH -- COMMAND', 'To hold it until Ctrl-C: zkd lock hold PATH'),
+  hintsFor('lock')('get', 'To see who holds it: zkd lock inspect PATH', 'To acquire it: zkd lock run PATH -- COMMAND'),
   hintsFor('lock')('delete release rm unlock', 'To take a lock away from its holder: zkd lock break PATH'),
   hintsFor('containers')('maint', 'zkd containers drain CONTAINER', 'zkd containers undrain CONTAINER'),
   hintsFor('containers')('get', 'zkd containers ls SERVICE', 'For one address: zkd containers resolve SERVICE'),
-  hintsFor('containers')('create', RUN_SERVICE),
+  hintsFor('containers')('create', `To create and start containers: ${RUN_SERVICE}`),
+  ...forDocker('containers', 'logs kill restart start stats stop top'),
+  ...forDocker('lb', 'inspect logs restart start stop'),
+  hintsFor('containers')('exec', 'docker exec CONTAINER COMMAND', 'To list the containers: zkd containers ls'),
   hintsFor('containers')('scale', 'zkd containers rollout SERVICE --replicas N'),
   hintsFor('containers')('deploy upgrade', 'zkd containers rollout SERVICE --image REFERENCE'),
   hintsFor('containers')(

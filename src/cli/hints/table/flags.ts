@@ -218,7 +218,7 @@ export const FLAG_HINTS: readonly FlagHint[] = [
   ),
   instead('--auth -u --user --password', hasFlag('auth-file'), USE_AUTH),
   instead('-s', isCommand('znode ls'), 'use --long, or run: zkd znode stat PATH'),
-  instead('-s', isCommand('znode set'), 'run: zkd znode stat PATH'),
+  instead('-s', isCommand('znode set'), 'add --json, which also prints the stat'),
   instead('-w --watch', isCommand('znode get', 'znode ls', 'znode stat'), 'run: zkd znode watch PATH'),
   instead('--force --overwrite', isCommand('znode create'), 'run: zkd znode set PATH DATA --parents'),
 
@@ -228,6 +228,7 @@ export const FLAG_HINTS: readonly FlagHint[] = [
     isCommand('znode rm', 'config rm'),
     'use --yes to skip the prompt, and --missing-ok if there may be nothing to remove',
   ),
-  instead('-name -iname -regex', isCommand('znode find'), 'use --name REGEX'),
+  instead('-name -regex', isCommand('znode find'), 'use --name REGEX'),
+  instead('-iname', isCommand('znode find'), "use --name REGEX with both cases of each letter, such as '[Aa]pp'"),
   instead('-mtime -mmin --mtime', isCommand('znode find'), 'use --older-than DURATION or --newer-than DURATION'),
 ];
