@@ -122,7 +122,10 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const hasFailed = checks
       .filter(affectsExitCode)
       .some(({ status }) => status === 'fail' || (flags.strict && status === 'warn'));
-    if (hasFailed) this.setExitCode('negative');
+    if (hasFailed) {
+      this.setExitCode('negative');
+      this.output.explainNegativeJson([conclusion.summary, ...conclusion.causes]);
+    }
     return { conclusion, checks, notes };
   }
 

@@ -7,6 +7,7 @@ import { unknownCommand } from '../cli/hints/unknown-command.js';
 import { loadStyle } from '../cli/terminal/style.js';
 import { describeTerminal, widthOf } from '../cli/terminal/terminal.js';
 import { formatJson } from '../runtime/text/encode-text.js';
+import { isSameFile } from '../cli/terminal/same-file.js';
 
 interface UnknownCommand {
   readonly error: Failure;
@@ -31,7 +32,8 @@ const hook: Hook.CommandNotFound = async function ({ id, argv = [], config }) {
   if (json) {
     const document: UnknownCommand = { error: failure };
     stdout.write(`${formatJson(document, 2)}\n`);
-  } else {
+  }
+  if (!json || !isSameFile(stdout, stderr)) {
     const { color } = describeTerminal({
       env,
       stdin,

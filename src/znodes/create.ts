@@ -1,6 +1,6 @@
 /** Creates a node, with its parents if requested. */
 import { hasReason, ZkdError } from '../errors.js';
-import { parentPath, type CreateOptions, type ZooKeeperSession } from '../zookeeper/index.js';
+import { parentPath, type CreateOptions, type ZooKeeperSession, describeMissingNode } from '../zookeeper/index.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { Risk } from './tree/risk.js';
 import { isSecretUnder, listPathsToRoot, readAclsToRoot } from './tree/secrecy.js';
@@ -65,7 +65,12 @@ export async function createParents(session: ZooKeeperSession, path: string): Pr
   if (parent === null || parent === '/') return;
   if (await ensureNode(session, parent)) return;
   // Only a chroot can be missing above a top-level node.
-  if (parentPath(parent) === '/') throw parentMissingError(parent, 'Create the chroot first');
+  if (parentPath(parent) === '/') {
+    throw new ZkdError('not-found', describeMissingNode('/', session.chroot), {
+      suggestions: ['Create the chroot first'],
+      details: { reason: 'no-node', path: '/' },
+    });
+  }
   await createParents(session, parent);
   if (await ensureNode(session, parent)) return;
   throw new ZkdError('conflict', `Cannot create "${path}": another client keeps creating and removing its parent`, {

@@ -129,6 +129,13 @@ const SUGGESTIONS: Readonly<Partial<Record<SessionReason, (path: string) => Sugg
   'session-expired': () => cmd`zkd cluster status`,
 };
 
+export const describeMissingChroot = (chroot: string): string =>
+  `The chroot "${chroot}" of the connection string does not exist`;
+
+/** Says that a znode does not exist. Only a session with a chroot can miss its root. */
+export const describeMissingNode = (path: string, chroot: string | null): string =>
+  path === '/' && chroot !== null ? describeMissingChroot(chroot) : `Znode "${path}" does not exist`;
+
 /** Creates the error for a failed operation on a node. */
 export function sessionError(
   reason: SessionReason,

@@ -133,7 +133,7 @@ export const openSession: OpenSession = async (options) => {
 export { waitForCondition, type CheckResult, type Condition } from './wait-for-condition.js';
 export { keepSession, type SessionSource } from './keep-session.js';
 export { TLS_ONLY, NO_TLS, secureContextOf, ServerDownError } from './server-socket.js';
-export { RequestError, requiresTls } from './errors.js';
+export { describeMissingChroot, describeMissingNode, RequestError, requiresTls } from './errors.js';
 export {
   isWildcardHost,
   parseServerLine,

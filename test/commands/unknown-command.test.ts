@@ -39,9 +39,9 @@ describe('an unknown command', () => {
     }
   });
 
-  it('is one document with --json', async () => {
+  it('is one document with --json, and also a message on stderr', async () => {
     const { stdout, stderr, exitCode } = await unknown('cluster:stauts', ['--json']);
-    expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 2 });
+    expect({ stderr, exitCode }).toEqual({ stderr: (await unknown('cluster:stauts')).stderr, exitCode: 2 });
     expect(JSON.parse(stdout)).toEqual({
       error: {
         code: 'usage',
@@ -79,8 +79,10 @@ describe('an unknown command', () => {
     ['zk-shell', 'For a prompt that accepts the commands of zkCli.sh: zkd znode shell'],
     ['cluster:stat', 'zkd cluster query stat'],
     ['cluster:delete:zk', 'zkd cluster down NAME'],
-    ['cluster:upgrade', 'zkd cluster up NAME --image REFERENCE'],
-    ['cluster:prune', 'To remove old snapshots and transaction logs: zkd cluster purge NAME'],
+    ['cluster:upgrade', 'zkd cluster up NAME --image REFERENCE --no-create'],
+    ['cluster:prune', 'To find the ensembles that are stopped: zkd cluster ls'],
+    ['containers:logs', 'docker logs CONTAINER'],
+    ['cluster:compact', 'To remove old snapshots and transaction logs: zkd cluster purge NAME'],
     ['clients', 'zkd session ls --cluster NAME'],
     ['backup:zk', 'zkd cluster backup FILE --cluster NAME'],
     ['containers:maint:web', 'zkd containers drain CONTAINER'],

@@ -50,7 +50,7 @@ async function refused(
   expect(human.stderr).toMatch(/^Error: /);
   expect(human.stderr.endsWith(last)).toBe(true);
   const json = await runJson(id, argv, world, { env });
-  expect(json).toMatchObject({ exitCode: 2, stderr: last, openings: [] });
+  expect(json).toMatchObject({ exitCode: 2, stderr: human.stderr, openings: [] });
   expect(Object.keys(json.document)).toEqual(['error']);
   expect(json.document).toMatchObject({
     error: {

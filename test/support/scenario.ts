@@ -244,7 +244,7 @@ export function expectHumanFailure(
   for (const part of messageParts) expect(result.stderr).toMatch(asPattern(part));
 }
 
-/** Checks a failed run with `--json`: stdout has one failure document with the expected codes and message. */
+/** Checks a failed run with `--json`: stdout has the expected failure document, and stderr its message. */
 export function expectJsonFailure(
   result: ZkdResult,
   { exitCode, code, messageParts }: ExpectedFailure,
@@ -252,7 +252,7 @@ export function expectJsonFailure(
   const failure = failureOf(result);
   expect(failure, result.stderr).toMatchObject({ exitCode, code });
   for (const part of messageParts) expect(failure.message).toMatch(asPattern(part));
-  expect(result.stderr).not.toMatch(/^Error: /m);
+  expect(result.stderr).toContain(`Error: ${failure.message.split('\n')[0]}`);
   return failure;
 }
 

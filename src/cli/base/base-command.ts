@@ -72,7 +72,9 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
       strict,
       enableJsonFlag,
     };
-    const parsed = await parseInput(input as unknown as Input<F, B, A>, (adapted) => super.parse(adapted, argv));
+    const { takesText } = this.ctor as typeof ZkdCommand;
+    const words = takesText && invocation.child ? [...argv, '--', ...invocation.child] : argv;
+    const parsed = await parseInput(input as unknown as Input<F, B, A>, (adapted) => super.parse(adapted, words));
     Object.assign(parsed.flags, shell?.target.flags);
     this.input = { ...parsed.args, ...parsed.flags };
     output.suggestions.target = readTarget(invocation, env, shell?.target.forSuggestions);
@@ -100,6 +102,7 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
       flags,
       args,
       isChanging: () => this.isChanging,
+      onlyReads: this.onlyReads,
       engine: (side) => (side === FIRST_SIDE ? this.engine(flags) : this.#engineOfSecondSide(flags)),
       findOwners: (servers) => findOwners(servers, engineChoice(flags, invocation.isExplicit), context),
       interruption: () => this.interruption(),
@@ -150,6 +153,11 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
   protected get isChanging(): boolean {
     const { changes } = this.ctor as typeof ZkdCommand;
     return typeof changes === 'boolean' ? changes : changes.some((name) => Boolean(this.input[name]));
+  }
+
+  /** Whether the command neither changes anything, nor passes its target on to a program or to other commands. */
+  protected get onlyReads(): boolean {
+    return !this.isChanging && this.invocation.child === undefined;
   }
 
   protected override get isDryRun(): boolean {
@@ -235,15 +243,21 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
     return { engine, probe: this.context.queryServer, observer, signal };
   }
 
-  protected override toFailure(error: Error): Promise<Failure<Suggestion>> {
+  protected override async toFailure(error: Error): Promise<Failure<Suggestion>> {
     const explained = error instanceof ZkdError && this.#targets ? this.#targets.explain(error) : error;
-    return explainFailure(explained, {
+    const failure = await explainFailure(explained, {
       name: this.invocation.command,
       flags: Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true }),
       argv: this.argv,
       variables: this.invocation.variables,
       peekEngine: () => this.#engine.peek(),
     });
+    const { takesText, args } = this.ctor as typeof ZkdCommand;
+    // The shell has its own rules for such text.
+    if (failure.code !== 'usage' || !takesText || this.context.shell) return failure;
+    const { explainDashedText } = await import('../hints/dashed-text.js');
+    const argumentNames = Object.keys(args).map((name) => name.toUpperCase());
+    return explainDashedText(failure, error, { invocation: this.invocation, argv: this.argv, argumentNames });
   }
 
   override async finally(): Promise<void> {

@@ -27,8 +27,10 @@ import { asLine } from '../terminal/style.js';
 import { Signals } from './signals.js';
 
 export abstract class ReportingCommand extends Command {
-  /** Whether the command runs another command, which follows `--`. Otherwise `--` is a usage error. */
+  /** Whether the command runs another command, which follows `--`. */
   static takesChild = false;
+  /** Whether the last argument is free text, which may follow `--`. In all other commands, `--` is a usage error. */
+  static takesText = false;
 
   protected context: CommandContext = contextOf(this.config);
   protected invocation!: Invocation;
@@ -77,7 +79,8 @@ export abstract class ReportingCommand extends Command {
     this.output.suggestions.isForShell = shell !== undefined;
     await this.output.loadStyles();
     normalizeBooleanVariables(this.invocation.flags, env);
-    if (child && !(this.ctor as typeof ReportingCommand).takesChild) {
+    const { takesChild, takesText } = this.ctor as typeof ReportingCommand;
+    if (child && !takesChild && !takesText) {
       throw new ZkdError('usage', `"--" cannot be used here: "zkd ${command}" does not run another command`, {
         suggestions: [cmd`zkd ${command.split(' ')} --help`],
       });
@@ -154,7 +157,7 @@ export abstract class ReportingCommand extends Command {
     const failure: Failure = maskDocument({ ...unrendered, exitCode, suggestions, details }, this.#userInput);
     const isNormalEnd = this.isNormalEnd(error);
     if (this.jsonEnabled()) this.logJson({ error: failure });
-    else if (!isNormalEnd) this.output.printFailure(failure, error);
+    if (!isNormalEnd) this.output.printFailure(failure, error);
     if (this.context.env['ZKD_DEBUG']) this.context.stderr.write(`${formatStack(failure, error)}\n`);
     process.exitCode = exitCode;
     if (this.exitsAsChild) await this.reportFailure(failure, isNormalEnd);

@@ -4,7 +4,10 @@
  * modules.
  */
 import {
+  checkChroot,
   countServerZnodes,
+  explainMissingChroot,
+  findMissingChroot,
   OpenSessions,
   type ConnectedSession,
   type Connection,
@@ -15,10 +18,10 @@ import { hasCode, messageOf, type ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { LookupContext } from '../../servers/sessions/index.js';
 import {
+  describeMissingChroot,
   observeWalks,
   requiresTls,
   waitForCondition,
-  withManagedFipsAdvice,
   type Condition,
   type WalkObserver,
   type ZooKeeperSession,
@@ -57,6 +60,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   #isEngineUnavailable = false;
   /** The latest session with the command's ensemble, or with the first ensemble if the command uses two. */
   #firstSide: ConnectedSession | undefined;
+  #secondSide: ConnectedSession | undefined;
   #walkProgress: WalkProgress | undefined;
   /**
    * Whether to exit the process at the end of the command without closing the sessions. The sessions and their
@@ -75,23 +79,21 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
     const signal = this.interruption();
     const connectAndWork = async (): Promise<T> => {
       const { session, connection } = await this.connect(flags);
-      return work(session, signal, connection).catch(async (error: unknown) => {
-        throw await connection.explain(error, session);
-      });
+      return work(session, signal, connection);
     };
     return unlessAborted(connectAndWork(), signal);
   }
 
   /** Works like {@link allowMissing} in a session. A chroot is a part of the target, so it must exist. */
   protected async allowMissingIn<T>(
-    { session, connection }: ConnectedSession,
+    connected: ConnectedSession,
     absence: Absence,
     remove: () => Promise<T>,
   ): Promise<T | undefined> {
     if (this.input['missing-ok'] === true) {
       // A follower that lags may not have the znode yet.
-      await session.sync('/');
-      await connection.checkChroot(session);
+      await connected.session.sync('/');
+      await checkChroot(connected);
     }
     return this.allowMissing(absence, remove);
   }
@@ -113,10 +115,8 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
 
   /** Warns about a chroot that does not exist. Use it if a missing znode is no error, which would hide a typo. */
   protected async warnIfChrootIsMissing(session: ZooKeeperSession): Promise<void> {
-    if (session.chroot === null) return;
-    const root = await session.exists('/').catch(ignoreError('The next request reports the error'));
-    if (root === null)
-      this.output.printWarning(`The chroot "${session.chroot}" of the connection string does not exist`);
+    const chroot = await findMissingChroot(session).catch(ignoreError('The next request reports the error'));
+    if (chroot !== undefined) this.output.printWarningOnce(describeMissingChroot(chroot));
   }
 
   /**
@@ -142,13 +142,9 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
 
   /** Returns options that print each warning once. For `consequence`, see {@link queryEngine}. */
   protected inspectorOptions(flags: Flags, consequence: string): InspectorOptions {
-    const reported = new Set<string>();
     return {
       adminUrls: adminUrlsOf(flags),
-      warn: (text) => {
-        if (!reported.has(text)) this.output.printWarning(text);
-        reported.add(text);
-      },
+      warn: this.output.printWarningOnce,
       // Behind a tunnel, the addresses of servers and clients say nothing about the containers of this engine.
       queryEngine: async (query) => {
         const target = await this.targets.first();
@@ -299,7 +295,8 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
    */
   protected async connectOtherSide(flags: Flags): Promise<ConnectedSession | undefined> {
     const target = await this.targets.second();
-    return target && this.#open(target, flags);
+    this.#secondSide = target && (await this.#open(target, flags));
+    return this.#secondSide;
   }
 
   /**
@@ -329,7 +326,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
       // The ensemble may have been converted to TLS since the variables were set.
       const isNamed = target.kind === 'ensemble' || (target.kind === 'addresses' && target.namedCluster !== undefined);
       if (!needsTls && isNamed && requiresTls(error)) return this.#open(target, flags, signal, true);
-      throw target.kind === 'ensemble' ? withManagedFipsAdvice(error, target.cluster) : error;
+      throw await this.targets.explainOutage(error, target);
     }
   }
 
@@ -360,7 +357,8 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
 
   async #explain(error: Error): Promise<Error> {
     const denied = findDenial(error);
-    if (!this.#firstSide || !denied) return error;
+    if (!this.#firstSide) return error;
+    if (!denied) return this.#explainChroots(error, this.#firstSide);
     return explainDenial(error as ZkdError, denied, {
       ...this.#firstSide,
       isOwn: await this.#isManaged(),
@@ -368,6 +366,12 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
       hasTwoSides: this.targets.hasSecondSide,
       shellCredentials: this.context.shell?.credentials,
     });
+  }
+
+  async #explainChroots(error: Error, firstSide: ConnectedSession): Promise<Error> {
+    const explained = await explainMissingChroot(error, firstSide);
+    if (explained !== error || !this.#secondSide) return explained;
+    return explainMissingChroot(error, this.#secondSide, { isSecondSide: true });
   }
 
   override async finally(): Promise<void> {

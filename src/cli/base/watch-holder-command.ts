@@ -24,8 +24,10 @@ export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
     const openLookup = async (): Promise<LookupContext> => {
       const isFirst = !this.sessions.hasConnected;
       const connected = await this.connect(flags);
-      if (isFirst && (await connected.session.exists(path)) === null)
-        this.output.printInfo(`Watching "${path}", which does not exist yet`);
+      if (isFirst && (await connected.session.exists(path)) === null) {
+        await this.warnIfChrootIsMissing(connected.session);
+        if (path !== '/') this.output.printInfo(`Watching "${path}", which does not exist yet`);
+      }
       return this.lookupContext(flags, connected);
     };
     const onConnection = (isConnected: boolean): void =>

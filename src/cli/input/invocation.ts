@@ -74,6 +74,11 @@ export class Invocation {
     });
   }
 
+  /** The number of words before `--` that are neither flags nor their values. */
+  get argumentCount(): number {
+    return this.#tokens.filter(({ flag, input }) => flag === undefined && !/^-\D/.test(input)).length;
+  }
+
   /** Returns whether the line has an unknown flag, or more arguments than the command takes. */
   hasUnknownWords(maxArguments: number): boolean {
     // oclif adds --json to the command's flags later.

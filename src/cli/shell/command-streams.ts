@@ -21,6 +21,7 @@ export class TrackedOutput implements OutputStream {
   /** Whether a write has failed, as it does after the reader has closed a pipe. */
   isBroken = false;
   readonly isTTY: boolean;
+  readonly fd: number | undefined;
   readonly #output: OutputStream;
   /** Undefined if the current command has written nothing, and null if it has written only empty data. */
   #lastByte: number | null | undefined;
@@ -28,6 +29,7 @@ export class TrackedOutput implements OutputStream {
   constructor(output: OutputStream) {
     this.#output = output;
     this.isTTY = output.isTTY === true;
+    this.fd = output.fd;
   }
 
   get columns(): number {

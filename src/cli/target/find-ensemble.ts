@@ -65,7 +65,7 @@ export async function findEnsembleWithFiles(target: Target, context: TargetConte
 }
 
 /** Returns the ensemble in ZKD_CLUSTER if the target has its addresses. */
-async function confirmNamedCluster(target: Target, context: TargetContext): Promise<string | undefined> {
+export async function confirmNamedCluster(target: Target, context: TargetContext): Promise<string | undefined> {
   if (target.kind !== 'addresses' || !mayBeOnEngine(target)) return undefined;
   const { namedCluster, connect } = target;
   if (namedCluster === undefined) return undefined;

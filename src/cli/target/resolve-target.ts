@@ -21,6 +21,8 @@ export interface TargetContext {
   readonly env: NodeJS.ProcessEnv;
   /** Returns whether the command makes changes, which it must not do if its target is in doubt. */
   isChanging(): boolean;
+  /** Whether nothing can change through the command, not even by a program that it runs or gives variables to. */
+  readonly onlyReads: boolean;
   engine(): Promise<Engine>;
   /** Returns the ensembles that have a running member at one of these addresses, or none without an engine. */
   findOwners(servers: readonly ServerAddress[]): Promise<AddressOwner[]>;
@@ -109,8 +111,9 @@ export async function chooseEnsemble(
   requiresExplicitName = false,
 ): Promise<string> {
   const { selectCluster } = await import('./managed.js');
-  const { prompt, env } = context;
-  const request = { argument, flag: cluster, isFlagExplicit: isExplicit('cluster'), prompt, requiresExplicitName };
+  const { prompt, onlyReads, env } = context;
+  const isFlagExplicit = isExplicit('cluster');
+  const request = { argument, flag: cluster, isFlagExplicit, prompt, requiresExplicitName, onlyReads };
   try {
     return await selectCluster(() => context.engine(), request);
   } catch (error) {

@@ -31,8 +31,10 @@ import { Tunnels } from './tunnels.js';
 import { dependsOnFolder, hasEnsembleArgument, findDiscoveryFlag, TARGET_FLAGS } from '../flags/target/names.js';
 import { usesRegistry } from '../output/suggestion.js';
 import { readIgnoredConnect, suggestConnectFlag } from './ignored-connect.js';
+import { withManagedFipsAdvice } from '../../zookeeper/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
-export interface TargetsOptions extends Pick<TargetContext, 'isChanging' | 'findOwners'> {
+export interface TargetsOptions extends Pick<TargetContext, 'isChanging' | 'onlyReads' | 'findOwners'> {
   readonly engine: (side: Side) => Promise<Engine>;
   readonly context: CommandContext;
   readonly invocation: Invocation;
@@ -59,7 +61,6 @@ export class Targets {
   readonly #end = new AbortController();
   readonly #first = new Lazy<Target>();
   readonly #second = new Lazy<Target>();
-  readonly #warnings = new Set<string>();
   #firstSelection: Selection;
   #secondSelection: Selection | undefined;
   /** The latest name that was checked not to be a remote. */
@@ -92,6 +93,7 @@ export class Targets {
     return {
       env,
       isChanging: options.isChanging,
+      onlyReads: options.onlyReads,
       engine: () => options.engine(side),
       findOwners: options.findOwners,
       findKubeServers: (request, chroot) => {
@@ -103,7 +105,8 @@ export class Targets {
         const [{ findDockerServers }, engine] = await Promise.all([import('./docker.js'), options.engine(side)]);
         return findDockerServers(engine, { ...request, timeoutMs, interruption: options.interruption }, chroot);
       },
-      warn: (text) => this.#warnOnce(text),
+      // The access to a target is read again for each connection.
+      warn: output.printWarningOnce,
       prompt: output.terminal.interactive ? (names) => this.#promptForEnsemble(names) : undefined,
       openTunnel: (route, servers) =>
         this.#tunnels.open(route, servers, context, { signal: options.interruption(), timeoutMs }),
@@ -125,12 +128,6 @@ export class Targets {
     if (cluster === undefined) return selection;
     this.#options.output.suggestions.useEnsemble(selection.side, cluster);
     return withClusterFlag(selection, cluster);
-  }
-
-  /** Prints each warning only once, because the access to a target is read again for each connection. */
-  #warnOnce(text: string): void {
-    if (!this.#warnings.has(text)) this.#options.output.printWarning(text);
-    this.#warnings.add(text);
   }
 
   /** What the flags and variables select for the first side, which is known without the engine. */
@@ -289,6 +286,15 @@ export class Targets {
     const isTimeoutExplicit = invocation.isSet('timeout');
     const accessOptions = { configFile: target.serverConfig, timeoutMs: timeout, isTimeoutExplicit, interruption };
     return new Connection({ ...access, accessOptions, timeoutMs, sessionTimeoutMs, mayBeReadOnly }, context);
+  }
+
+  /** Returns the error of a failed connection with what the engine knows, if the user has named an ensemble. */
+  async explainOutage(error: unknown, target: Target): Promise<unknown> {
+    const advised = target.kind === 'ensemble' ? withManagedFipsAdvice(error, target.cluster) : error;
+    if (!(advised instanceof ZkdError) || advised.code !== 'zookeeper-unavailable') return advised;
+    const { explainStopped } = await import('./stopped-ensemble.js');
+    const explaining = explainStopped(advised, target, this.#contextOf(target.side));
+    return explaining.catch(ignoreError('The engine is not needed to report an outage', { fallback: advised }));
   }
 
   /** Returns the error with what is known about the remotes and an ignored ZKD_CONNECT. */

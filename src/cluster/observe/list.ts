@@ -51,7 +51,7 @@ export async function listClusterNames(engine: Engine): Promise<string[]> {
   return (await listLabelled(engine)).map(({ record }) => record.cluster);
 }
 
-async function listLabelled(engine: Engine, onUnreadable?: (name: string) => void): Promise<LabelledEnsemble[]> {
+export async function listLabelled(engine: Engine, onUnreadable?: (name: string) => void): Promise<LabelledEnsemble[]> {
   const [containers, volumes] = await Promise.all([
     engine.listContainers({ [LABEL.cluster]: true }),
     engine.listVolumes({ labels: { [LABEL.cluster]: true } }),

@@ -5,7 +5,7 @@ import { maskValue } from '../../runtime/text/encode-text.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { adoptCommand } from '../model/adoption.js';
 import { listUnlabelledEnsembles } from './files/copied-volumes.js';
-import { listClusterNames } from './list.js';
+import { listLabelled } from './list.js';
 import { DEFAULT_CLUSTER, LABEL, parseClusterName, parseContainerName, type NamedMember } from '../model/names.js';
 
 export interface Selection {
@@ -22,6 +22,8 @@ export interface Selection {
    * commands set this.
    */
   readonly requiresExplicitName: boolean;
+  /** Whether the command only reads. It then prefers the one ensemble with containers to those with only volumes. */
+  readonly onlyReads?: boolean;
 }
 
 /** Returns the name that the user specified, if any. Throws `usage` if the argument and the flag differ. */
@@ -47,7 +49,10 @@ export function explicitName({
 export async function selectCluster(engine: () => Promise<Engine>, selection: Selection): Promise<string> {
   const explicit = explicitName(selection);
   if (explicit !== undefined) return explicit;
-  const names = await listClusterNames(await engine());
+  const ensembles = await listLabelled(await engine());
+  const [withContainers, another] = ensembles.filter(({ containers }) => containers.length > 0);
+  if (selection.onlyReads && withContainers && !another) return withContainers.record.cluster;
+  const names = ensembles.map(({ record }) => record.cluster);
   const [only] = names;
   if (selection.requiresExplicitName && !selection.prompt) {
     // Never guess which ensemble to remove. Only the default name may be omitted.

@@ -41,6 +41,11 @@ Apache Curator connects to the members by their container names. To use it on th
     ...dockerFlag,
   };
 
+  /** Later commands change the ensemble that the variables select. */
+  protected override get onlyReads(): boolean {
+    return false;
+  }
+
   async run(): Promise<Environment> {
     const parsed = await this.parse(ClusterEnv);
     const { format } = parsed.flags;

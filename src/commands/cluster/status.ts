@@ -62,6 +62,8 @@ To check a ZooKeeper that zkd does not manage, pass --connect, --docker, --kube 
     this.output.printReport(renderStatus(this.#withTargetFlags(result), this.output.layout));
     if (!result.healthy) {
       this.setExitCode('negative');
+      const causes = result.causes.map(({ member, cause }) => `member ${member}: ${cause}`);
+      this.output.explainNegativeJson(['The ensemble is not healthy', ...causes]);
       if (parsed.flags.timeout === undefined && view.members.some(hasTimedOut)) this.output.suggestNext(WAIT_LONGER);
       for (const suggestion of result.suggestions) this.output.suggestNext(suggestion);
     }

@@ -13,6 +13,7 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 export default class ConfigSet extends ConfigurationCommand<ChangeDocument> {
   static override exits: readonly ExitCodeName[] = ['conflict', 'zookeeper-unavailable', 'denied', 'refused'];
+  static override takesText = true;
   static override changes = true;
   static override summary = 'Set the value of a key.';
   static override description = `A key starts with the name of its application; dots or slashes separate its parts. The value is stored byte for byte, including a trailing newline from stdin or a file.

@@ -66,6 +66,7 @@ function explainKeeperError(error: unknown): unknown {
 
 export default class ZnodeCreate extends SessionCommand<CreateResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
+  static override takesText = true;
   static override changes = true;
   static override summary = 'Create a znode and print its path.';
   static override description = `Creates a znode with DATA, or an empty one. It must not exist yet.

@@ -15,6 +15,7 @@ interface SetResult extends WriteResult {
 
 export default class ZnodeSet extends SessionCommand<SetResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
+  static override takesText = true;
   static override changes = true;
   static override summary = "Write a znode's data.";
   static override description = `Replaces the data with DATA, stdin or a file. The znode must exist, unless you pass --create or --parents.`;

@@ -62,6 +62,11 @@ With piped input, it prints only the results, and stops at the first error.`;
     return this.#hasParsedFlags;
   }
 
+  /** Any line can make a change. */
+  protected override get onlyReads(): boolean {
+    return false;
+  }
+
   async run(): Promise<Streamed> {
     const { flags } = await this.parse(ZnodeShell);
     this.#hasParsedFlags = true;

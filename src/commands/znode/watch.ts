@@ -43,10 +43,16 @@ With COMMAND, zkd runs it for each change instead. The command gets the new data
     await this.childReport.open(flags.result);
     const signal = this.interruption();
     const context: WatchContext = {
-      open: () => this.session(flags),
+      open: async () => {
+        const session = await this.session(flags);
+        await this.warnIfChrootIsMissing(session);
+        return session;
+      },
       signal,
       onStart: (isPresent) =>
-        this.output.printInfo(isPresent ? `Watching "${path}"` : `Watching "${path}", which does not exist yet`),
+        this.output.printInfo(
+          isPresent || path === '/' ? `Watching "${path}"` : `Watching "${path}", which does not exist yet`,
+        ),
       onConnection: (isConnected) =>
         this.output.printInfo(isConnected ? 'Connected again' : 'The connection was lost; trying to reconnect'),
       onDenied: (denied) => this.output.printWarning(`"${denied}" is not watched: access control denies reading it`),

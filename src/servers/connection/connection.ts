@@ -3,11 +3,10 @@
  * connection opens no socket by itself.
  */
 import { isIP, isIPv4 } from 'node:net';
-import { hasReason, ZkdError } from '../../errors.js';
+import { ZkdError } from '../../errors.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import { resolveHost } from '../../runtime/resolve-host.js';
-import { cmd } from '../../runtime/text/suggestion.js';
 import {
   formatHex,
   formatServer,
@@ -228,36 +227,6 @@ export class Connection {
     });
     const fallback = { tickMs: null, hasObservers: false };
     return Promise.any(responses).catch(ignoreError('The tick time is optional', { fallback }));
-  }
-
-  /** Returns a better error if a node is missing because the chroot of the session does not exist. */
-  async explain(error: unknown, session: ZooKeeperSession): Promise<unknown> {
-    const { chroot } = session;
-    if (chroot === null || !hasReason(error, 'no-node')) return error;
-    const root = await session.exists('/').catch(ignoreError('The original error is reported'));
-    return root === null ? this.#missingChrootError(chroot, error) : error;
-  }
-
-  /** Rejects with `not-found` if the session has a chroot that does not exist. */
-  async checkChroot(session: ZooKeeperSession): Promise<void> {
-    if (session.chroot === null) return;
-    try {
-      if ((await session.exists('/')) !== null) return;
-    } catch (error) {
-      // Only a znode that exists can deny access.
-      if (hasReason(error, 'no-auth')) return;
-      throw error;
-    }
-    throw this.#missingChrootError(session.chroot);
-  }
-
-  #missingChrootError(chroot: string, cause?: unknown): ZkdError {
-    const servers = this.servers.map(formatServer).join();
-    return new ZkdError('not-found', `The chroot "${chroot}" of the connection string does not exist`, {
-      cause,
-      suggestions: [cmd`zkd znode create ${chroot} --parents --connect ${servers}`],
-      details: { reason: 'no-node', path: chroot },
-    });
   }
 
   #probeAll(word: string, signal: AbortSignal): Promise<string>[] {

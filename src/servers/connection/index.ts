@@ -36,3 +36,4 @@ export const loadPublishedPort = () => import('./tunnel/published-port.js');
 export const loadServerInspector = () => import('./server-inspector.js');
 export type { InspectorOptions, ServerInspector } from './server-inspector.js';
 export type { IdentifiedServer } from './identify-servers.js';
+export { checkChroot, explainMissingChroot, findMissingChroot } from './missing-chroot.js';

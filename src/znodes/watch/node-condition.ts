@@ -1,7 +1,13 @@
 /** The conditions on a single znode that a script can wait for. */
 import { hasReason, ZkdError } from '../../errors.js';
 import { formatCount } from '../../runtime/text/plural.js';
-import type { CheckResult, Condition, Stat, ZooKeeperSession } from '../../zookeeper/index.js';
+import {
+  describeMissingNode,
+  type CheckResult,
+  type Condition,
+  type Stat,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
 
 export type NodeGoal =
   | { readonly kind: 'exists' | 'gone' }
@@ -24,7 +30,7 @@ async function checkExistence(
   shouldExist: boolean,
 ): Promise<CheckResult<Stat | null>> {
   const { node, watch } = await session.watchNode(path);
-  if (!node) return shouldExist ? { state: `Znode "${path}" does not exist`, watch } : { value: null };
+  if (!node) return shouldExist ? { state: describeMissingNode(path, session.chroot), watch } : { value: null };
   if (shouldExist) return { value: node.stat };
   const { ephemeralOwner } = node.stat;
   const owner = ephemeralOwner === null ? '' : `, and belongs to session ${ephemeralOwner}`;

@@ -273,7 +273,9 @@ describe('a failure of zkd itself', () => {
       ['other', '--member', '1', '--own-exit-base', '50', '--', 'ls'],
       world,
     );
-    expect({ exitCode, stderr }).toEqual({ exitCode: 53, stderr: OWN(53) });
+    expect(exitCode).toBe(53);
+    expect(stderr).toMatch(/^Error: Ensemble "other" does not exist\n/);
+    expect(stderr.endsWith(OWN(53))).toBe(true);
     expect(document).toMatchObject({ error: { code: 'not-found', exitCode: 53 } });
     world.engine.failNext('attachExec', new ZkdError('engine-unavailable', 'The engine has gone away'));
     const unstarted = await runJson('cluster:exec', ['zk', '--member', '1', '--', 'ls'], world);

@@ -39,7 +39,7 @@ describe('cluster status', () => {
     const unhealthy = await runJson('cluster:status', [], world);
     expect(unhealthy).toMatchObject({
       exitCode: 10,
-      stderr: '',
+      stderr: 'The ensemble is not healthy\n  member 2: its container is paused\n',
       document: {
         healthy: false,
         causes: [{ member: 2, cause: 'its container is paused' }],

@@ -7,7 +7,10 @@ const key = customArg({ ignoreStdin: true, parse: async (input) => parseKey(inpu
 
 export const keyArgument = { key: key({ description: 'Name of the key, such as shop/db.url.', required: true }) };
 export const valueArgument = {
-  value: stringArg({ description: 'Value as text, or - for stdin.', ignoreStdin: true }),
+  value: stringArg({
+    description: 'Value as text, or - for stdin. If it starts with a dash, put "--" before it.',
+    ignoreStdin: true,
+  }),
 };
 
 export const prefixArgument = {

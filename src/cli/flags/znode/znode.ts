@@ -33,7 +33,10 @@ export const optionalPathArgument = {
 export const rootArgument = { path: znodePath({ description: 'Path of the znode.', default: '/', ignoreStdin: true }) };
 
 export const dataArgument = {
-  data: stringArg({ description: 'Data as text, or - to read it from stdin.', ignoreStdin: true }),
+  data: stringArg({
+    description: 'Data as text, or - for stdin. If it starts with a dash, put "--" before it.',
+    ignoreStdin: true,
+  }),
 };
 export const dataFlag = {
   file: string({ char: 'f', env: 'ZKD_FILE', helpValue: 'FILE', summary: 'Read the data from a file.' }),

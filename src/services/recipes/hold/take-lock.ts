@@ -1,5 +1,5 @@
 /** Waits for a lock, even through outages of ZooKeeper, and reports whom it is waiting for. */
-import type { ConnectedSession } from '../../../servers/connection/index.js';
+import { explainMissingChroot, type ConnectedSession } from '../../../servers/connection/index.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../../errors.js';
 import { retryDuringOutage } from '../../../runtime/async/retry-during-outage.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
@@ -96,7 +96,7 @@ async function acquireInSession(
     return { session, acquired, rules, readTicks, queuedAt: queuedAt ?? performance.now() };
   } catch (error) {
     if (hasReason(error, 'held')) throw await waitReporter.addHolderToError(error as ZkdError);
-    throw await connection.explain(error, session);
+    throw await explainMissingChroot(error, { session, connection });
   } finally {
     waitReporter.stop();
     ensembleProbes.abort();

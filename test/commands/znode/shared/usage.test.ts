@@ -28,9 +28,9 @@ async function expectUsageError(id: string, argv: readonly string[]): Promise<st
   expect(human, human.stderr).toMatchObject({ exitCode: 2, stdout: '', openings: [], sessions: [] });
   expect(human.stderr).toMatch(/^Error: /);
   const json = await world.json(id, argv);
+  expect(json.stderr).toMatch(/^Error: /);
   expect(json).toMatchObject({
     exitCode: 2,
-    stderr: '',
     openings: [],
     sessions: [],
     document: { error: { code: 'usage', exitCode: 2 } },
@@ -55,8 +55,8 @@ describe.each(ids)('znode %s', (id) => {
     if (!OPTIONAL_PATH.includes(id)) await expectUsageError(id, []);
   });
 
-  it('rejects arguments after --, except for watch', async () => {
-    if (id !== 'watch')
+  it('rejects arguments after --, unless it takes a command or data', async () => {
+    if (!['watch', 'set', 'create'].includes(id))
       expect(await expectUsageError(id, [...needed, '--', 'ls'])).toContain('"--" cannot be used here');
   });
 
