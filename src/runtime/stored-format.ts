@@ -44,8 +44,7 @@ function isKnownVersion(version: unknown, latest: number): boolean {
 export function parseStoredObject(data: Uint8Array | string): Readonly<Record<string, unknown>> | undefined {
   try {
     const stored: unknown = JSON.parse(typeof data === 'string' ? data : Buffer.from(data).toString());
-    const isObject = typeof stored === 'object' && stored !== null && !Array.isArray(stored);
-    return isObject ? (stored as Record<string, unknown>) : undefined;
+    return isObject(stored) ? stored : undefined;
   } catch {
     return undefined;
   }
@@ -69,3 +68,7 @@ export function unknownLabels(
     Object.entries(labels).filter(([key]) => key.startsWith('zkd.') && !known.includes(key) && !IMAGE_LABEL.test(key)),
   );
 }
+
+/** Returns whether a parsed value is an object with fields, as opposed to an array or a scalar. */
+export const isObject = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);

@@ -142,3 +142,4 @@ export {
   type Role,
   type ListedServer,
 } from './server-line.js';
+export { listChildNames, unlessMissing } from './unless-missing.js';

@@ -21,6 +21,7 @@ import { withAbsoluteHostPaths } from './host-files.js';
 import { parseClusterName } from './names.js';
 import type { ValueKind } from './setting-values.js';
 import { fileKeyOf, SETTING_KEYS, SETTINGS, type ExplicitSettings, type Settings } from './settings.js';
+import { isObject } from '../../runtime/stored-format.js';
 
 /** The content of a file: the ensemble's name, if it has one, and its settings. */
 export interface SpecFile {
@@ -140,15 +141,12 @@ function composeFileError(source: string): ZkdError {
 
 type ReportProblem = (path: readonly string[], message: string) => void;
 
-const isMapping = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 function readFields(fields: unknown, report: ReportProblem): SpecFile {
   const keys = new Map(SETTING_KEYS.map((key) => [fileKeyOf(key), key]));
   const settings: Record<string, unknown> = {};
   let name: string | undefined;
-  if (!isMapping(fields)) report([], 'the file must contain a mapping of settings');
-  for (const [field, value] of Object.entries(isMapping(fields) ? fields : {})) {
+  if (!isObject(fields)) report([], 'the file must contain a mapping of settings');
+  for (const [field, value] of Object.entries(isObject(fields) ? fields : {})) {
     const key = keys.get(field);
     if (field === 'name') name = readValue([field], value, { allowed: 'a name', parse: parseClusterName }, report);
     else if (key === 'set') settings[key] = readZooSettings(value, report);
@@ -163,8 +161,8 @@ function readFields(fields: unknown, report: ReportProblem): SpecFile {
 }
 
 function readZooSettings(entries: unknown, report: ReportProblem): Settings['set'] {
-  if (!isMapping(entries)) report(['set'], `"set": use ${SETTINGS.set.allowed}`);
-  const pairs = Object.entries(isMapping(entries) ? entries : {}).flatMap(([key, value]) => {
+  if (!isObject(entries)) report(['set'], `"set": use ${SETTINGS.set.allowed}`);
+  const pairs = Object.entries(isObject(entries) ? entries : {}).flatMap(([key, value]) => {
     const kind = {
       allowed: 'one value, as in zoo.cfg',
       parse: (input: string) => [parseZooSetting(`${key}=${input}`)],

@@ -3,9 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { hasCode } from '../../errors.js';
 import { findEntryProblem } from './custom-settings.js';
 import { DEFAULT_SETTINGS, formatSetting, SETTING_KEYS, SETTINGS, type Settings } from './settings.js';
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
+import { isObject } from '../../runtime/stored-format.js';
 
 const isValidEntry = (entry: [string, unknown]): entry is [string, string] =>
   typeof entry[1] === 'string' && findEntryProblem(entry[0], entry[1]) === undefined;

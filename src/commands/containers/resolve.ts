@@ -8,13 +8,13 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import {
   chooseInstance,
   findShortage,
-  withTags,
-  STRATEGIES,
   selectEndpoints,
   selectUsable,
+  STRATEGIES,
+  WAITING_FOR_AGENT,
+  withTags,
   type AddressedRegistration,
   type Explanation,
-  WAITING_FOR_AGENT,
 } from '../../services/registry/index.js';
 import { formatServer, type Condition, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';

@@ -1,5 +1,5 @@
 /** Builds the doctor's report: the conclusion, and the checks without the advice for explained symptoms. Pure. */
-import { pluralize } from '../../runtime/text/plural.js';
+import { formatList, pluralize } from '../../runtime/text/plural.js';
 import { advice, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { findOutageCauses } from './causes/outage.js';
 import { SAVE_LOGS } from './checks/ensemble.js';
@@ -74,7 +74,7 @@ export function mapAdvice<Text>(report: Report, map: (fixes: readonly Suggestion
 function nameServices(conclusion: Conclusion, facts: Facts): Conclusion {
   const names = listFailingServices(facts).map(({ compose }) => compose.service);
   if (names.length === 0) return conclusion;
-  const subject = `The ${pluralize(names.length, 'service')} ${new Intl.ListFormat('en-GB').format(names)}`;
+  const subject = `The ${pluralize(names.length, 'service')} ${formatList(names)}`;
   return { ...conclusion, summary: `${conclusion.summary}. ${subject} ${pluralize(names.length, 'fails', 'fail')}` };
 }
 

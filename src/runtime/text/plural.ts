@@ -9,3 +9,6 @@ export function pluralize(count: number, singular: string, plural = `${singular}
 export function formatCount(count: number, singular: string, plural?: string): string {
   return `${count} ${pluralize(count, singular, plural)}`;
 }
+
+/** Joins names as in "a, b and c". Its first call loads locale data, so keep it out of everyday commands. */
+export const formatList = (items: Iterable<string>): string => new Intl.ListFormat('en-GB').format(items);

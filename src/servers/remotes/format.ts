@@ -5,7 +5,7 @@
 import { isAbsolute } from 'node:path';
 import { ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
-import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
+import { isObject, newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import { findJsonErrorLine } from '../../runtime/text/json-syntax.js';
 import { ACCESS_SETTINGS, FILE_SETTINGS, type Remote, type RemoteContainers } from './remote.js';
 
@@ -21,9 +21,6 @@ export interface StoredRemotes {
   readonly entries: ReadonlyMap<string, unknown>;
   readonly otherFields: Fields;
 }
-
-const isObject = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 function damagedFileError(file: string, problem: string): ZkdError {
   return new ZkdError('usage', `The remotes file "${file}" is damaged: ${problem}`, {

@@ -11,10 +11,9 @@ import {
   type UndoWrite,
   type WriteKind,
 } from '../../applications/index.js';
-import { hasReason } from '../../errors.js';
 import { manualPage } from '../../runtime/manual.js';
 import { advice, type Suggestion } from '../../runtime/text/suggestion.js';
-import { nodeName, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { nodeName, parentPath, unlessMissing, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { ApplicationCheck } from '../tree/application-check.js';
 import type { Risk } from '../tree/risk.js';
 import { absolutePath, isWithin, relativePath } from '../tree/tree-path.js';
@@ -129,11 +128,5 @@ export class ApplicationUndo {
   }
 }
 
-async function unlessUnavailable<Result>(request: Promise<Result>): Promise<Result | undefined> {
-  try {
-    return await request;
-  } catch (error) {
-    if (hasReason(error, 'no-node', 'no-auth')) return undefined;
-    throw error;
-  }
-}
+const unlessUnavailable = <Result>(request: Promise<Result>): Promise<Result | undefined> =>
+  unlessMissing(request, 'no-auth');

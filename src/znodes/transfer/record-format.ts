@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { ZkdError } from '../../errors.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
-import { newerFormatError } from '../../runtime/stored-format.js';
+import { isObject, newerFormatError } from '../../runtime/stored-format.js';
 import { checkPath, NULL_DATA, OPEN_ACL, type AclEntry, type NodeKind, type Stat } from '../../zookeeper/index.js';
 
 /** One node of a tree, from a session or an export. */
@@ -107,8 +107,6 @@ const KINDS: readonly unknown[] = ['persistent', 'ephemeral', 'container', 'ttl'
 const PERMISSIONS: readonly unknown[] = ['read', 'write', 'create', 'delete', 'admin'];
 const HEX_PATTERN = /^0x[0-9a-f]+$/;
 
-const isObject = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 const isZxid = (value: unknown): value is string => typeof value === 'string' && HEX_PATTERN.test(value);
 const isZxidOrNull = (value: unknown): value is string | null => value === null || isZxid(value);

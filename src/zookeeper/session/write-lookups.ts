@@ -17,6 +17,7 @@ import { joinPath, nodeName, parentPath } from '../paths.js';
 import type { AclEntry, CreateMode, Stat } from '../port.js';
 import type { Reads } from './reads.js';
 import type { LookupResult } from './session-requests.js';
+import { unlessMissing } from '../unless-missing.js';
 
 /** The write whose reply was lost, and what is needed to read its node. */
 export interface LookupContext {
@@ -157,10 +158,5 @@ export async function lookUpSequential(
 }
 
 async function childrenOf(context: LookupContext): Promise<readonly string[]> {
-  try {
-    return (await context.reads.children(context.operation, context.deadline)).children;
-  } catch (error) {
-    if (hasReason(error, 'no-node')) return [];
-    throw error;
-  }
+  return (await unlessMissing(context.reads.children(context.operation, context.deadline)))?.children ?? [];
 }

@@ -1,12 +1,11 @@
 /** Checks the fields of a backup's manifest, which anyone may have edited. Unknown fields are allowed. Pure. */
 import { findInvalidSetting, isClusterName } from '../../../cluster/index.js';
+import { isObject } from '../../../runtime/stored-format.js';
 
 type Check = (value: unknown) => boolean;
 type Fields = Readonly<Record<string, unknown>>;
 type Schema = Readonly<Record<string, Check>>;
 
-const isObject = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 const isText = (value: unknown): value is string => typeof value === 'string';
 const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
 const isTime: Check = (value) => isText(value) && !Number.isNaN(Date.parse(value));

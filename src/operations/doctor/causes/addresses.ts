@@ -13,11 +13,11 @@ import { findActualId, isAvailable, labelOf, readMemberLines, type MemberLine } 
 import type { ServerFacts } from '../server-facts.js';
 import { andRecreate } from '../suggest-change.js';
 import { resolvingNetworksOf, suggestStart, suggestStartUnlessRecreated } from './container.js';
+import { formatList } from '../../../runtime/text/plural.js';
 
 const addressesOf = ({ runtime }: ServerFacts): readonly AssignedAddress[] => runtime?.container?.addresses ?? [];
 /** An engine's networks have at most 65,536 addresses by default. */
 const prefixOf = (address: string): string => address.split('.', 2).join('.');
-const formatList = (items: readonly string[]): string => new Intl.ListFormat('en-GB').format(items);
 
 /** Returns the line with the IP address at which the members expect a server. Its own line may have 0.0.0.0. */
 function findListedAddress(server: ServerFacts, servers: readonly ServerFacts[]): MemberLine | undefined {

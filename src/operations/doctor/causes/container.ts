@@ -1,5 +1,5 @@
 /** Explains an outage with what the engine knows about a server's container. Pure. */
-import { pluralize } from '../../../runtime/text/plural.js';
+import { formatList, pluralize } from '../../../runtime/text/plural.js';
 import { cmd, effectOf, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { formatAgo } from '../checks/age.js';
 import { explainOutage, findOutageFault, type Explanation } from '../checks/log.js';
@@ -55,7 +55,7 @@ export function explainIntervention(server: ServerFacts, facts: Facts): Explanat
   if (action === undefined) return undefined;
   const affected = listInStartOrder(facts).filter((other) => findIntervention(other, facts) === action);
   const names = affected.map(labelOf);
-  const subject = `the ${pluralize(names.length, 'container')} ${new Intl.ListFormat('en-GB').format(names)}`;
+  const subject = `the ${pluralize(names.length, 'container')} ${formatList(names)}`;
   const cause = `${subject} ${pluralize(names.length, 'was', 'were')} ${action}`;
   if (action === 'paused') return { cause, fixes: [cmd`docker unpause ${names}`] };
   const delays = new Set(affected.flatMap((other) => adviseLaterStart(other, facts) ?? []));

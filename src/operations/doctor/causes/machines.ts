@@ -2,7 +2,7 @@
  * Explains the outage of servers whose host or node cannot be reached. Such a machine may be serving behind a
  * partition, or return with later writes, so only the user can declare it lost. Pure.
  */
-import { pluralize } from '../../../runtime/text/plural.js';
+import { formatList, pluralize } from '../../../runtime/text/plural.js';
 import { advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { RAISE_TIMEOUT, type Machine } from '../../../servers/access/index.js';
 import { relativeTo } from '../checks/age.js';
@@ -34,10 +34,8 @@ export function explainUnreachableMachine(server: ServerFacts, facts: Facts): Ex
   const fixes = listSteps(machines, REPLACEMENTS[kind], lost, facts);
   // Next to the steps of a recovery, the conclusion names no other cause.
   const stopped = fixes.length > 1 ? describeStopped(facts) : '';
-  return { cause: `${machines} ${formatNames(names)} cannot be reached${describeUnusable(facts)}${stopped}`, fixes };
+  return { cause: `${machines} ${formatList(names)} cannot be reached${describeUnusable(facts)}${stopped}`, fixes };
 }
-
-const formatNames = (names: Iterable<string>): string => new Intl.ListFormat('en-GB').format(names);
 
 /** Such a member gets its data from a quorum, so it must not help to form one. */
 const hasUnusableData = (server: ServerFacts): boolean =>
@@ -47,13 +45,13 @@ const hasUnusableData = (server: ServerFacts): boolean =>
 function describeUnusable(facts: Facts): string {
   const names = facts.servers.filter(hasUnusableData).map(labelOf);
   if (names.length === 0 || hasQuorum(facts)) return '';
-  return `, and ${formatNames(names)} ${pluralize(names.length, 'has', 'have')} no usable data`;
+  return `, and ${formatList(names)} ${pluralize(names.length, 'has', 'have')} no usable data`;
 }
 
 function describeStopped(facts: Facts): string {
   const names = facts.servers.filter((server) => hasNoProcess(server) && !hasUnusableData(server)).map(labelOf);
   if (names.length === 0 || hasQuorum(facts)) return '';
-  return `, and ${formatNames(names)} ${pluralize(names.length, 'is', 'are')} not running`;
+  return `, and ${formatList(names)} ${pluralize(names.length, 'is', 'are')} not running`;
 }
 
 /**

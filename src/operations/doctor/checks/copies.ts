@@ -4,7 +4,7 @@
  */
 import { ANY_APPLICATION } from '../../../applications/index.js';
 import { posix } from 'node:path';
-import { pluralize } from '../../../runtime/text/plural.js';
+import { formatList, pluralize } from '../../../runtime/text/plural.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { Unavailable } from '../../../servers/access/index.js';
 import {
@@ -106,7 +106,7 @@ function checkStandaloneCopies(stock: Copies, facts: Facts): Finding | undefined
   const areEmpty = standalone.every(isEmpty);
   // Unless the data of a member is at stake, the check `one-ensemble` has the steps.
   if (!others.some((server) => areEmpty || readMemberLines(server).length > 1)) return undefined;
-  const names = new Intl.ListFormat('en-GB').format(standalone.map(labelOf));
+  const names = formatList(standalone.map(labelOf));
   const fault = `${names} ${pluralize(standalone.length, 'runs', 'run')} standalone${areEmpty ? ' without any data' : ''}`;
   const finding = dataFailure([fault, ...describeBest(stock, selectWithWrites(stock))].join('; '), [
     `If these servers should be one ensemble, stop ${names}`,

@@ -28,6 +28,7 @@ import type { ServerFacts } from '../server-facts.js';
 import { findDataStorage } from '../storage.js';
 import { serviceOf } from '../definition/config-source.js';
 import { appliesVariables, quoteForCompose } from '../suggest-change.js';
+import { formatList } from '../../../runtime/text/plural.js';
 
 type Folder = MountedFolder | UnusedFolder;
 
@@ -46,7 +47,7 @@ const dataFailure = (cause: string, fixes: readonly Suggestion[], movesData = fa
     movesData,
   });
 
-const formatList = (items: readonly string[]): string => new Intl.ListFormat('en-GB').format(new Set(items));
+const formatDistinct = (items: readonly string[]): string => formatList(new Set(items));
 
 const isMounted = (folder: Folder): folder is MountedFolder => 'container' in folder;
 
@@ -57,7 +58,7 @@ function describeFolder(folder: Folder): string {
 }
 
 export const describeData = ({ snapshots, logs = snapshots }: DataSet<Folder>): string =>
-  formatList([snapshots, logs].map(describeFolder));
+  formatDistinct([snapshots, logs].map(describeFolder));
 
 function formatSource(folder: Folder): string[] {
   if (isMounted(folder)) return ['--from-container', `${folder.container}:${folder.path}`];
@@ -144,7 +145,7 @@ function suggestFolders(server: ServerFacts, dataDir: string, dataLogDir: string
   const variables = cmd`-e ZOO_DATA_DIR=${dataDir} -e ZOO_DATA_LOG_DIR=${dataLogDir}`;
   const lines = [`ZOO_DATA_DIR=${dataDir}`, `ZOO_DATA_LOG_DIR=${dataLogDir}`].map(quoteForCompose);
   const setting = serviceOf(server)
-    ? `Set the variables ${formatList(lines)}`
+    ? `Set the variables ${formatDistinct(lines)}`
     : advice`Recreate ${name} with the same volumes and options, and with ${variables}`;
   const change = appliesVariables(server, 'ZOO_DATA_DIR')
     ? inNewContainer(setting)
@@ -156,9 +157,9 @@ function suggestFolders(server: ServerFacts, dataDir: string, dataLogDir: string
 function reportLostSnapshots({ servers }: Facts): Finding | undefined {
   const repairs = servers.flatMap((server) => planSnapshotRepair(server) ?? []);
   if (repairs.length === 0 || repairs.length < servers.length) return undefined;
-  const names = formatList(servers.map(labelOf));
-  const folders = formatList(repairs.map(({ data }) => data.path));
-  const locations = formatList(repairs.map(({ found }) => describeFolder(found)));
+  const names = formatDistinct(servers.map(labelOf));
+  const folders = formatDistinct(repairs.map(({ data }) => data.path));
+  const locations = formatDistinct(repairs.map(({ found }) => describeFolder(found)));
   const cause =
     `${names}: ${folders} was replaced, so there are transaction logs but no snapshots. ` +
     `The old snapshots are probably in ${locations}. That is a guess from the myid and the time of the first start`;

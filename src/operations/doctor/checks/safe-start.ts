@@ -7,6 +7,7 @@ import { hasQuorum, isEmpty, isResponding, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { stockOf, type ExaminedCopy } from '../stock.js';
 import { formsQuorum } from './remaining-quorum.js';
+import { formatList } from '../../../runtime/text/plural.js';
 
 export const KEEP_EMPTY_STOPPED =
   'Unless the ensemble is new, do not start an empty server before zkd has read the files of all members';
@@ -37,7 +38,7 @@ export function adviseLaterStart(server: ServerFacts, facts: Facts): Suggestion 
     return advice`Before you start any server, let zkd compare the files that it could not read: ${cmd`zkd doctor`}`;
   const delayed = listDelayed(facts);
   if (!delayed.includes(server)) return undefined;
-  const names = new Intl.ListFormat('en-GB').format(delayed.map(labelOf));
+  const names = formatList(delayed.map(labelOf));
   return `Start ${names} only after the others are serving, so that no quorum can form without the last writes`;
 }
 

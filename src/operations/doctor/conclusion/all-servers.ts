@@ -6,6 +6,7 @@ import { partsOf, type Finding, type Outcome } from '../finding.js';
 import { isAvailable, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import type { Problem } from './ranking.js';
+import { formatList } from '../../../runtime/text/plural.js';
 
 type Owner = Pick<Problem, 'fixes' | 'server'>;
 
@@ -20,7 +21,7 @@ export function nameServersOf(
   const isNamed = problems.some((problem) => problem.server !== undefined && suggests(problem, fix));
   const isForSeveral = affected.length > 1 && (isNamed || effectOf(fix) === 'replaces-all-containers');
   if (!needsCommand(adapted) || !isForSeveral) return adapted;
-  const names = new Intl.ListFormat('en-GB').format(affected.map(labelOf));
+  const names = formatList(affected.map(labelOf));
   const order = affected.some(isAvailable) ? ', one at a time, and wait until each serves again' : '';
   return advice`${adapted}. Do this for ${names}${order}`;
 }

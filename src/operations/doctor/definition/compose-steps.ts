@@ -7,8 +7,7 @@ import type { ServerFacts } from '../server-facts.js';
 import { quoteForCompose } from '../suggest-change.js';
 import { serviceOf } from './config-source.js';
 import { listVolatileFolders, losesDataWithContainer, type VolatileFolder } from './volatile-data.js';
-
-const formatList = (items: readonly string[]): string => new Intl.ListFormat('en-GB').format(items);
+import { formatList } from '../../../runtime/text/plural.js';
 
 /** Compose gives the new containers the anonymous volumes of the old ones. It overlooks a changed mounted file. */
 const recreate = (first: ComposeService, all: readonly ComposeService[] = [first]): Suggestion =>

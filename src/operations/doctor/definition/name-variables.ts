@@ -4,6 +4,7 @@ import { describeVariable, listKnownKeys, MEMBERS_KEY } from '../../../servers/i
 import { hasNewerConfig } from '../changed-config.js';
 import type { ServerFacts } from '../server-facts.js';
 import { configFileOf, findGeneratingImage, variableFor } from './config-source.js';
+import { formatList } from '../../../runtime/text/plural.js';
 
 const CONFIG_NAME = /(the |its )?(?<!\/)\bzoo\.cfg(?!\.\w)/;
 /** Fixes for firewalls and for clients also mention these keys, although the server needs no change. */
@@ -28,7 +29,7 @@ export function nameVariables(fix: Suggestion, server: ServerFacts): Suggestion 
     return variable ? `${key} from ${describeVariable(variable)}` : [];
   });
   if (words.has('myid') && image.rewritesId) sources.push(`myid from ${image.id}`);
-  const list = new Intl.ListFormat('en-GB').format(sources) || "its settings from the container's variables";
+  const list = formatList(sources) || "its settings from the container's variables";
   const text = fix.replace(CONFIG_NAME, (_, article: string = 'the ') => `${article}configuration`);
   return inNewContainer(`${text}. This image takes ${list}`);
 }

@@ -9,7 +9,15 @@ import type { EngineIdentity } from '../../../engine/index.js';
 import { newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
 import type { DeclaredOwner } from '../../../servers/sessions/index.js';
 import { createNode } from '../../../znodes/index.js';
-import { joinPath, nodeName, OPEN_ACL, type AclEntry, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import {
+  joinPath,
+  listChildNames,
+  nodeName,
+  OPEN_ACL,
+  unlessMissing,
+  type AclEntry,
+  type ZooKeeperSession,
+} from '../../../zookeeper/index.js';
 import type { SourceRoots, DeliverySource } from './delivery-source.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { aboutCredentials } from '../../../runtime/text/suggestion.js';
@@ -65,12 +73,8 @@ export const targetName = (node: string): string =>
  * by zkd. Rejects with `refused` if it has a newer format version.
  */
 export async function readRecord(session: ZooKeeperSession, path: string): Promise<TargetRecord | undefined> {
-  try {
-    return parseRecord(path, (await session.get(path)).data);
-  } catch (error) {
-    if (hasReason(error, 'no-node')) return undefined;
-    throw error;
-  }
+  const node = await unlessMissing(session.get(path));
+  return node && parseRecord(path, node.data);
 }
 
 /** Writes a record, including its unknown fields. With `isNew`, it also sets the ACL. */
@@ -160,10 +164,5 @@ export async function deleteRecord(session: ZooKeeperSession, path: string): Pro
 }
 
 export async function listRecordNodes(session: ZooKeeperSession): Promise<readonly string[]> {
-  try {
-    return (await session.children(TARGETS_PATH)).children;
-  } catch (error) {
-    if (hasReason(error, 'no-node')) return [];
-    throw error;
-  }
+  return listChildNames(session, TARGETS_PATH);
 }

@@ -4,7 +4,14 @@
  * values. Values with different ACLs are in different znodes, each with the ACL of its values.
  */
 import { hasReason } from '../../../errors.js';
-import { formatAclEntry, joinPath, type AclEntry, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import {
+  formatAclEntry,
+  joinPath,
+  listChildNames,
+  unlessMissing,
+  type AclEntry,
+  type ZooKeeperSession,
+} from '../../../zookeeper/index.js';
 import { removeTree } from '../../../znodes/index.js';
 import { CHANGERS_PATH, readState, STAGED_PATH, type VersionedState } from './state.js';
 import { isKeyNode, type KeyTree, type TreeNode } from './tree.js';
@@ -92,7 +99,7 @@ export async function readStaged(
       return [];
     }
   };
-  const changes = await Promise.all((await listChildren(session, folder)).map(read));
+  const changes = await Promise.all((await listChildNames(session, folder)).map(read));
   return { changes: changes.flat(), denied };
 }
 
@@ -119,7 +126,7 @@ export async function removeStaged(session: ZooKeeperSession, change: string): P
  * Removes abandoned staged changes. A change is abandoned if the process that staged it is gone and did not commit it.
  */
 export async function removeAbandonedChanges(session: ZooKeeperSession): Promise<void> {
-  for (const change of await listChildren(session, STAGED_PATH)) {
+  for (const change of await listChildNames(session, STAGED_PATH)) {
     const root = await readRootOf(session, change);
     await session.sync(CHANGERS_PATH);
     // A process creates its znode in `changers` before it stages anything, and the commit requires that znode. Once the
@@ -130,20 +137,6 @@ export async function removeAbandonedChanges(session: ZooKeeperSession): Promise
   }
 }
 
-async function listChildren(session: ZooKeeperSession, path: string): Promise<readonly string[]> {
-  try {
-    return (await session.children(path)).children;
-  } catch (error) {
-    if (hasReason(error, 'no-node')) return [];
-    throw error;
-  }
-}
-
 async function readRootOf(session: ZooKeeperSession, change: string): Promise<string | undefined> {
-  try {
-    return (await session.get(joinPath(STAGED_PATH, change))).data.toString();
-  } catch (error) {
-    if (hasReason(error, 'no-node')) return undefined;
-    throw error;
-  }
+  return (await unlessMissing(session.get(joinPath(STAGED_PATH, change))))?.data.toString();
 }

@@ -5,9 +5,9 @@
  * - `staged/<change>` contains the values of a change that is too large for one transaction.
  * - `changers/<change>` is an ephemeral znode of the process that may still commit ("decide") that change.
  */
-import { hasReason, ZkdError } from '../../../errors.js';
+import { ZkdError } from '../../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
-import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { joinPath, unlessMissing, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 
 const METADATA_PATH = '/zkd/config';
@@ -62,13 +62,10 @@ const encodeName = (root: string): string => root.slice(1).replaceAll('%', '%25'
 export async function readState(session: ZooKeeperSession, root: string): Promise<VersionedState> {
   const path = statePath(root);
   await session.sync(path);
-  try {
-    const { data, stat } = await session.get(path);
-    return { ...parseState(path, data), version: stat.version, zxid: BigInt(stat.mzxid) };
-  } catch (error) {
-    if (hasReason(error, 'no-node')) return { ...INITIAL_STATE, version: null, zxid: 0n };
-    throw error;
-  }
+  const node = await unlessMissing(session.get(path));
+  if (!node) return { ...INITIAL_STATE, version: null, zxid: 0n };
+  const { data, stat } = node;
+  return { ...parseState(path, data), version: stat.version, zxid: BigInt(stat.mzxid) };
 }
 
 /**
@@ -127,11 +124,6 @@ export function keysChangedBetween(before: RootState, after: RootState): readonl
 
 /** Lists the roots below which zkd has stored keys. Returns none if the session may not read that list. */
 export async function listConfigurationRoots(session: ZooKeeperSession): Promise<string[]> {
-  try {
-    const { children } = await session.children(ROOTS_PATH);
-    return children.map((name) => `/${name.replaceAll('%2F', '/').replaceAll('%25', '%')}`);
-  } catch (error) {
-    if (hasReason(error, 'no-node', 'no-auth')) return [];
-    throw error;
-  }
+  const names = (await unlessMissing(session.children(ROOTS_PATH), 'no-auth'))?.children ?? [];
+  return names.map((name) => `/${name.replaceAll('%2F', '/').replaceAll('%25', '%')}`);
 }

@@ -9,13 +9,13 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ZkdError } from '../../../errors.js';
-import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { joinPath, unlessMissing, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { AcquiredLock } from './acquire.js';
 import { describeMinimumHold, type MinimumHold } from '../inspect/contender.js';
 import { heartbeatIntervalMs } from './hold-rules.js';
 import { nodeRemovedError } from './keep-lock.js';
 import { QueueClient } from './queue-client.js';
-import { MINIMUM_HOLD_NODE, readMinimumHold, unlessMissing } from '../inspect/minimum-hold-node.js';
+import { MINIMUM_HOLD_NODE, readMinimumHold } from '../inspect/minimum-hold-node.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 

@@ -2,8 +2,8 @@
  * Detects contenders of other recipes in a lock's path. Recipes ignore each other's contenders, so zkd does not queue
  * in a path that another recipe uses.
  */
-import { hasReason, ZkdError } from '../../../errors.js';
-import { joinPath, SEQUENCE_NUMBER } from '../../../zookeeper/index.js';
+import { ZkdError } from '../../../errors.js';
+import { joinPath, listChildNames, SEQUENCE_NUMBER } from '../../../zookeeper/index.js';
 import type { ContenderKind } from './contender-kind.js';
 import { findOtherContenders, type OwnRecipe } from './other-contenders.js';
 import type { QueueClient } from './queue-client.js';
@@ -37,7 +37,7 @@ export async function rejectOtherRecipes(
   path: string,
   { kind }: ContenderKind,
 ): Promise<readonly string[]> {
-  const names = await queue.retry(() => listChildNames(queue, path));
+  const names = await queue.retry(() => listChildNames(queue.session, path));
   const ownRecipe = RECIPE_BY_KIND[kind];
   const semaphoreLeases = kind === 'semaphore' ? [] : await findSemaphoreLeases(queue, path, names);
   const [conflicting] = [...semaphoreLeases, ...findOtherContenders(ownRecipe, names)];
@@ -64,15 +64,6 @@ export async function rejectOtherRecipes(
   );
 }
 
-async function listChildNames({ session }: QueueClient, path: string): Promise<readonly string[]> {
-  try {
-    return (await session.children(path)).children;
-  } catch (error) {
-    if (hasReason(error, 'no-node')) return [];
-    throw error;
-  }
-}
-
 /** Returns the leases of a Curator semaphore in the path. They are one level deeper than other contenders. */
 async function findSemaphoreLeases(
   queue: QueueClient,
@@ -80,7 +71,7 @@ async function findSemaphoreLeases(
   names: readonly string[],
 ): Promise<{ readonly recipe: Recipe; readonly names: readonly string[] }[]> {
   if (!names.includes('leases')) return [];
-  const found = await queue.retry(() => listChildNames(queue, joinPath(path, 'leases')));
+  const found = await queue.retry(() => listChildNames(queue.session, joinPath(path, 'leases')));
   const leases = found.filter((name) => LEASE_PATTERN.test(name));
   return leases.length === 0 ? [] : [{ recipe: 'curator-semaphore', names: leases.map((name) => `leases/${name}`) }];
 }

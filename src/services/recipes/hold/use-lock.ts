@@ -1,8 +1,8 @@
 /** Takes a lock for some work, and queues again if an outage takes the lock away before that work has started. */
 import { hasReason } from '../../../errors.js';
 import type { LossReason } from '../../../reasons.js';
-import { joinPath, sendProof } from '../../../zookeeper/index.js';
-import { MINIMUM_HOLD_NODE, unlessMissing } from '../inspect/minimum-hold-node.js';
+import { joinPath, sendProof, unlessMissing } from '../../../zookeeper/index.js';
+import { MINIMUM_HOLD_NODE } from '../inspect/minimum-hold-node.js';
 import type { HolderContext, LockGrant } from './holder-context.js';
 import { LOSS_CAUSES } from './lost-error.js';
 import { QueueClient } from './queue-client.js';

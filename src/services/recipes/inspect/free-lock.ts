@@ -2,14 +2,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import { hasReason, ZkdError } from '../../../errors.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
-import { joinPath, type CheckResult, type Condition, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import {
+  joinPath,
+  unlessMissing,
+  type CheckResult,
+  type Condition,
+  type ZooKeeperSession,
+} from '../../../zookeeper/index.js';
 import { describeMinimumHold, type LockState, type QueuedNode } from './contender.js';
 import { describeHolder } from './describe-holder.js';
 import { readHolders } from './holders.js';
 import { describeParentHolder, includesParentNode } from './parent-holder.js';
 import { inspectLock, unusedLock } from './inspect.js';
 import { parseContenderName } from './layouts.js';
-import { unlessMissing } from './minimum-hold-node.js';
 import { kazooQueuePath } from './read-snapshot.js';
 
 /** The condition is polled, because a semaphore has several queues, and a minimum hold ends without an event. */

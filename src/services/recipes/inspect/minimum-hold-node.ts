@@ -1,7 +1,6 @@
 /** The znode that keeps a lock held for a minimum time (`--at-least`), even after the lock holder has exited. */
-import { hasReason } from '../../../errors.js';
 import { newerDeclarationError, readMinimumHoldMs, readDeclaration } from '../../../servers/sessions/index.js';
-import { joinPath, type NodeData, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { joinPath, unlessMissing, type NodeData, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { MinimumHold } from './contender.js';
 
 /** The name of the znode. It ends with the highest sequence number, so no client mistakes it for the lock holder. */
@@ -23,13 +22,4 @@ export function readMinimumHold(
 /** Removes the minimum hold. Only the lock holder may call this. */
 export async function endMinimumHold(session: ZooKeeperSession, path: string): Promise<void> {
   await unlessMissing(session.delete(joinPath(path, MINIMUM_HOLD_NODE)));
-}
-
-export async function unlessMissing<T>(request: Promise<T>): Promise<T | undefined> {
-  try {
-    return await request;
-  } catch (error) {
-    if (hasReason(error, 'no-node')) return undefined;
-    throw error;
-  }
 }

@@ -1,8 +1,8 @@
 /** Asks a lock holder to release the lock. */
-import { hasReason, ZkdError } from '../../../errors.js';
+import { ZkdError } from '../../../errors.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
-import { parentPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { parentPath, unlessMissing, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import type { QueuedNode } from './contender.js';
 import { REVOKE_REQUEST } from './contender.js';
@@ -16,12 +16,8 @@ export async function requestResignation(
   { node }: QueuedNode,
   { waitMs, signal }: { readonly waitMs: number; readonly signal: AbortSignal },
 ): Promise<void> {
-  try {
-    await session.set(node, Buffer.from(REVOKE_REQUEST));
-  } catch (error) {
-    if (hasReason(error, 'no-node')) return;
-    throw error;
-  }
+  const stat = await unlessMissing(session.set(node, Buffer.from(REVOKE_REQUEST)));
+  if (!stat) return;
   const isGone = await waitAtMost(waitMs, unlessAborted(waitForDeletion(session, node), signal));
   if (isGone) return;
   throw new ZkdError('timeout', 'The leader was asked to resign, but did not resign in time', {

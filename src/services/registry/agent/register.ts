@@ -5,7 +5,7 @@ import { retryUntilAborted } from '../../../runtime/async/retry-during-outage.js
 import type { ChangePlan } from '../../../runtime/change.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { createNode } from '../../../znodes/index.js';
-import type { NodeData, ZooKeeperSession } from '../../../zookeeper/index.js';
+import { unlessMissing, type NodeData, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { serviceAddress, type Advertisement, type ServiceAddress } from '../records/advertise.js';
 import { isDrained, readMarks } from '../records/marks.js';
 import type { Instance } from '../records/read-registry.js';
@@ -130,14 +130,8 @@ async function writeRecord(
     if (!hasReason(error, 'node-exists')) throw error;
   }
   const before = await readReplaceable(session, path, record.container.id);
-  if (before) {
-    try {
-      await session.delete(path, { version: before.stat.version });
-    } catch (error) {
-      // The session of a killed zkd may expire at this moment.
-      if (!hasReason(error, 'no-node')) throw error;
-    }
-  }
+  // The session of a killed zkd may expire at this moment.
+  if (before) await unlessMissing(session.delete(path, { version: before.stat.version }));
   await createRecord(before && unknownFields(before.data));
 }
 

@@ -10,7 +10,7 @@
 import { createHash } from 'node:crypto';
 import { hasReason } from '../../../errors.js';
 import { createNode } from '../../../znodes/index.js';
-import { joinPath, type Watch, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { joinPath, listChildNames, type Watch, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { encodeName, servicePath } from './registry-paths.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
@@ -50,13 +50,7 @@ export function awaitsConfiguration(marks: Marks, root: string, service: string,
 }
 
 export async function readMarks(session: ZooKeeperSession, engineId: string): Promise<Marks> {
-  try {
-    const { children } = await session.children(marksPath(engineId));
-    return new Set(children);
-  } catch (error) {
-    if (!hasReason(error, 'no-node')) throw error;
-    return new Set();
-  }
+  return new Set(await listChildNames(session, marksPath(engineId)));
 }
 
 export async function watchMarks(

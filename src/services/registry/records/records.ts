@@ -4,7 +4,7 @@
  * a problem and never causes an exception, because anybody may write to the registry. Pure.
  */
 import type { ZkdError } from '../../../errors.js';
-import { newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
+import { isObject, newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
 import { quoteLongNumbers, setJsonField } from '../../../runtime/text/edit-json-text.js';
 import { nodeName } from '../../../zookeeper/index.js';
 import { asPort, isAddress } from './address.js';
@@ -77,8 +77,6 @@ const DUBBO_CLASS = 'org.apache.dubbo.registry.zookeeper.ZookeeperInstance';
 const DEFAULT_WEIGHT = 1;
 
 const asString = (value: unknown): string | null => (typeof value === 'string' ? value : null);
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 const asStringList = (value: unknown): string[] =>
   Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
 const payloadClassOf = (record: Readonly<Record<string, unknown>> | undefined): unknown =>

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { hasReason, ZkdError } from '../../../errors.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { createNode } from '../../../znodes/index.js';
-import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { joinPath, unlessMissing, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { describeTags } from './filter-instances.js';
 import type { Registration } from './join-containers.js';
 import { encodeName, servicePath } from './registry-paths.js';
@@ -147,11 +147,8 @@ async function nextPosition(session: ZooKeeperSession, path: string): Promise<nu
     // The version is a signed 32-bit number that wraps around.
     return version >>> 0;
   };
-  try {
-    return await increment();
-  } catch (error) {
-    if (!hasReason(error, 'no-node')) throw error;
-  }
+  const count = await unlessMissing(increment());
+  if (count !== undefined) return count;
   await createNode(session, { path, data: emptyData, parents: true }).catch(
     ignoreError('Another process has created the counter', { only: (error) => hasReason(error, 'node-exists') }),
   );
