@@ -124,7 +124,11 @@ A check that needs more access is reported as "unknown", with a way to enable it
       .some(({ status }) => status === 'fail' || (flags.strict && status === 'warn'));
     if (hasFailed) {
       this.setExitCode('negative');
-      this.output.explainNegativeJson([conclusion.summary, ...conclusion.causes]);
+      this.output.explainNegativeJson(
+        `A check has failed: ${conclusion.summary}`,
+        conclusion.causes,
+        conclusion.nextSteps,
+      );
     }
     return { conclusion, checks, notes };
   }

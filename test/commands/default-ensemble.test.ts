@@ -45,6 +45,12 @@ it('a stopped ensemble still counts as a second one', async () => {
   expect(await world.contact('containers ls')).toMatchObject({ exitCode: 2, opened: [] });
 });
 
+it.each(['cluster query srvr', 'cluster top --count 1'])('"%s" says that the ensemble is stopped', async (line) => {
+  await world.stop({ name: 'staging' });
+  const stderr = 'Error: Ensemble "staging" is stopped\nTry:   zkd cluster start staging\n';
+  expect(await world.contact(`${line} --cluster staging`)).toMatchObject({ exitCode: 6, stderr });
+});
+
 describe('a refused connection', () => {
   const details = { reason: 'connection-lost' } as const;
   const openError = new ZkdError('zookeeper-unavailable', 'The connection was refused', { details });

@@ -93,7 +93,9 @@ describe('a rejected flag or argument', () => {
     ['znode find / -iname a', 'both cases'],
     ['znode set -s /a x', 'add --json'],
     ['containers ls --format {{.Address}}', "zkd containers ls --json | jq -r '.containers[].address'"],
-    ['containers ls --format={{.ID}}:{{.Port}}', "jq -r '.containers[] | [.id, .port] | @tsv'"],
+    ['containers ls --format={{.ID}}:{{.Port}}', String.raw`jq -r '.containers[] | "\(.id):\(.port)"'`],
+    ['containers ls web --format {{.Port}} --cluster zk', 'zkd containers ls web --cluster zk --json | jq'],
+    ['lock inspect --format {{.Held}}', 'zkd lock inspect --json | jq .'],
     ['cluster ls -o go-template={{.Name}}', "zkd cluster ls --json | jq -r '.clusters[].name'"],
     ['cluster inspect -f {{.State.Pid}}', 'zkd cluster inspect --json | jq .'],
   ])('in "%s" gets exactly one hint, with %s', async (line, pointer) => {

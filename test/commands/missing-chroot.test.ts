@@ -11,6 +11,8 @@ it.each([
   ['znode ls /', 3],
   ['znode create /a/b --parents', 3],
   ['znode wait / --timeout 1s', 7],
+  ['config ls', 0],
+  ['containers ls', 0],
   ['config get shop/a', 3],
   ['config exec shop -- true', 3],
   ['lock inspect', 3],

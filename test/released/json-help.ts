@@ -6,17 +6,27 @@ const MAX_DEPTH = 2;
 /** A shorter list is repeated, because a reference to its first occurrence would save nothing. */
 const MIN_REPEATED_LENGTH = 40;
 
+/** Lists the fields that every variant of an object has, and then the others with a question mark. */
+function mergeFields(variants: readonly string[][]): string[] {
+  const names = [...new Set(variants.flat().map((name) => name.replace('?', '')))];
+  const required = names.filter((name) => variants.every((variant) => variant.includes(name)));
+  return [...required, ...names.filter((name) => !required.includes(name)).map((name) => `${name}?`)];
+}
+
 function describeDocument(command: string, shapes: Shapes): Record<string, string> {
   const documents = [shapes.results[command], shapes.lines[command]].filter((shape) => shape !== undefined);
-  const fieldsByPath = new Map<string, Set<string>>();
+  const variantsByPath = new Map<string, string[][]>();
   for (const { path, names } of documents.flatMap((shape) => listObjects(shape, shapes, MAX_DEPTH)))
-    fieldsByPath.set(path, new Set([...(fieldsByPath.get(path) ?? []), ...names]));
+    variantsByPath.set(path, [...(variantsByPath.get(path) ?? []), names]);
+  const fieldsByPath = new Map([...variantsByPath].map(([path, variants]) => [path, mergeFields(variants)]));
+  const isOptional = (path: string): boolean => fieldsByPath.get('.')?.includes(`${/\w+/.exec(path)?.[0]}?`) === true;
+  const sorted = [...fieldsByPath].toSorted(([a], [b]) => Number(isOptional(a)) - Number(isOptional(b)));
   const rows: Record<string, string> = {};
   const firstPaths = new Map<string, string>();
   const repeatedPaths: string[] = [];
-  for (const [path, names] of fieldsByPath) {
+  for (const [path, names] of sorted) {
     if (repeatedPaths.some((repeated) => path.startsWith(`${repeated}.`))) continue;
-    const list = [...names].join(', ');
+    const list = names.join(', ');
     const first = list.length < MIN_REPEATED_LENGTH ? undefined : firstPaths.get(list);
     rows[path] = first === undefined ? list : `the same as ${first}`;
     if (first === undefined) firstPaths.set(list, path);

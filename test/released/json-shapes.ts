@@ -75,7 +75,7 @@ export function listObjects(shape: Fields | string, names: Names, maxDepth: numb
       if (part.kind !== 'object' || depth > maxDepth) return [];
       const fields = Object.entries(part.fields);
       const nested = fields.flatMap(([name, text]) => visit(parse(text, names), `${path}.${bare(name)}`, depth + 1));
-      return [{ path: path || '.', names: fields.map(([name]) => bare(name)) }, ...nested];
+      return [{ path: path || '.', names: Object.keys(part.fields) }, ...nested];
     });
   return visit(typeOf(shape, names), '', 0);
 }

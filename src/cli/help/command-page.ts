@@ -3,7 +3,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { manualPage } from '../../runtime/manual.js';
 import { ADVANCED_GROUP } from '../flags/common/help-group.js';
 import { commandsBelow, type Catalogue, type CommandHelp, type FlagHelp } from './catalogue.js';
-import type { Block, Page } from './page.js';
+import type { Block, Page, Row } from './page.js';
 import { exitCodeRows, flagRows } from './rows.js';
 import { TARGET_FLAGS } from '../flags/target/names.js';
 import { findJsonFields } from './json-fields.js';
@@ -57,6 +57,12 @@ function allFlags({ ownFlags, sharedFlags }: CommandHelp): Block[] {
   return Object.entries(sections).map(([title, flags]) => ({ title, rows: flagRows(flags, { showsVariables: true }) }));
 }
 
+function jsonRows({ name }: CommandHelp): Row[] {
+  const rows: Row[] = Object.entries(findJsonFields(name));
+  const hasOptional = rows.some(([, fields]) => fields.includes('?'));
+  return hasOptional ? [...rows, ['?', 'The field is not in every document.']] : rows;
+}
+
 function learnMore({ sharedFlags, guide }: CommandHelp, showsAll: boolean): Block {
   const targetFlags = NAMED_FLAGS.flatMap((name) => sharedFlags.filter((flag) => flag.name === name));
   const lines = [];
@@ -79,7 +85,7 @@ export function commandPage(command: CommandHelp, catalogue: Catalogue, options:
     { title: 'COMMANDS', rows: subcommands.map(({ name, summary }) => [name, summary]) },
     { title: 'EXAMPLES', lines: command.examples.flatMap((example) => [`# ${example.description}`, example.command]) },
     ...(showsAll ? allFlags(command) : shortFlags(command)),
-    { title: 'JSON FIELDS', rows: showsFields ? Object.entries(findJsonFields(command.name)) : [] },
+    { title: 'JSON FIELDS', rows: showsFields ? jsonRows(command) : [] },
     { title: 'EXIT CODES', rows: showsAll ? exitCodeRows(isPossible) : [] },
     learnMore(command, showsAll),
   ];

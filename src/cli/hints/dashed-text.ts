@@ -34,9 +34,7 @@ export function explainDashedText(failure: Failure<Suggestion>, error: Error, ca
   const isText = suggestions.length === 1 && unknownFlagsOf(error).some((word) => !LONG_FLAG.test(word));
   return {
     ...failure,
-    message: isText
-      ? `A word with a dash was read as an unknown flag, not as ${argumentNames.at(-1)}`
-      : failure.message,
+    message: isText ? 'An argument that starts with a dash was read as an unknown flag' : failure.message,
     suggestions: suggestions.toSpliced(-1, 0, `Put "--" before a value that starts with a dash: ${usage}`),
   };
 }

@@ -1,30 +1,45 @@
 /** Shows how jq does the job of the templates that users know from docker and kubectl. Pure. */
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { findCommandFacts } from '../command-table/find.js';
 import { findJsonFields } from '../help/json-fields.js';
 
 const TEMPLATE = /\{\{.*\}\}|(?:^|=)(?:jsonpath|go-template|custom-columns)=/s;
 const FORMAT_FLAG = /^(?:--format|--output|-o|-f)(?:=|$)/;
+const TEMPLATE_PREFIX = /^(?:-[-a-z]+=)?(?:go-template=|table )?/;
+const FIELD = /\{\{ *\.(\w+) *\}\}/g;
+/** Matches the text between fields that means the same in a string of jq, and needs no quoting in a shell. */
+const PLAIN_TEXT = /^(?:[\w :/,=@.-]|\\t)*$/;
 
-/** Returns the template among the words of a command line, if a flag for the format has one. */
-export function findTemplate(argv: readonly string[]): string | undefined {
-  const isValue = (word: string, index: number): boolean =>
-    FORMAT_FLAG.test(word) || FORMAT_FLAG.test(argv[index - 1] ?? '');
-  return argv.find((word, index) => isValue(word, index) && TEMPLATE.test(word));
+/** Returns the hint if a flag for the format has a template. It repeats the other words only if they change nothing. */
+export function suggestJq(command: string, argv: readonly string[]): Suggestion | undefined {
+  const isTemplate = (word: string, index: number): boolean =>
+    TEMPLATE.test(word) && (FORMAT_FLAG.test(word) || FORMAT_FLAG.test(argv[index - 1] ?? ''));
+  const index = argv.findIndex(isTemplate);
+  const template = argv[index];
+  if (template === undefined) return undefined;
+  const name = command.split(' ');
+  if (findCommandFacts(name)?.changes === true) return 'zkd takes no template. Use --json, and filter it with jq';
+  const flagIndex = FORMAT_FLAG.test(template) ? index : index - 1;
+  const others = argv.filter((word, position) => (position < flagIndex || position > index) && word !== '--json');
+  const filter = toFilter(template.replace(TEMPLATE_PREFIX, ''), command);
+  return advice`zkd takes no template, so use jq: ${cmd`zkd ${name} ${others} --json`} | jq ${filter}`;
 }
 
-/** Returns the filter for the template's fields if one object has them all, and otherwise that for the document. */
+/** Translates the template if an object that is always in the document has all its fields. Otherwise selects all. */
 function toFilter(template: string, command: string): string {
-  const requested = Array.from(template.matchAll(/\.(\w+)/g), ([, name = '']) => name.toLowerCase());
-  for (const [path, list] of Object.entries(findJsonFields(command))) {
-    const names = list.split(', ');
-    const fields = requested.flatMap((field) => names.find((name) => name.toLowerCase() === field) ?? []);
-    if (fields.length === 0 || fields.length < requested.length) continue;
-    const paths = fields.map((field) => `.${field}`).join(', ');
-    if (fields.length === 1) return `-r '${path === '.' ? '' : path}${paths}'`;
-    return `-r '${path} | [${paths}] | @tsv'`;
+  const requested = Array.from(template.matchAll(FIELD), ([, field = '']) => field.toLowerCase());
+  const text = template.replace(FIELD, '');
+  if (requested.length === 0 || !PLAIN_TEXT.test(text)) return '.';
+  const fieldsByPath = findJsonFields(command);
+  const topFields = fieldsByPath['.']?.split(', ') ?? [];
+  for (const [path, list] of Object.entries(fieldsByPath)) {
+    const [, topField] = /^\.(\w+)/.exec(path) ?? [];
+    const fields = new Map(list.split(', ').map((field) => [field.toLowerCase(), field]));
+    if (topFields.includes(`${topField}?`) || !requested.every((field) => fields.has(field))) continue;
+    if (text === '' && requested.length === 1)
+      return `-r '${path.replace(/^\.$/, '')}.${fields.get(requested[0] ?? '')}'`;
+    const line = template.replace(FIELD, (_, field: string) => `\\(.${fields.get(field.toLowerCase())})`);
+    return `-r '${path} | "${line}"'`;
   }
   return '.';
-}
-
-export function suggestJq(template: string, command: string): string {
-  return `zkd takes no template. Pass the same arguments with --json, and use jq: zkd ${command} --json | jq ${toFilter(template, command)}`;
 }

@@ -11,7 +11,7 @@ import { explainVariables } from './table/variable-advice.js';
 import { takesEnsembleSettings, type CommandSummary } from './table/scope.js';
 import { findCommandFacts } from '../command-table/find.js';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
-import { findTemplate, suggestJq } from './template.js';
+import { suggestJq } from './template.js';
 
 /** The flags of `docker run` that take no value. The word after any other unknown flag counts as that flag's value. */
 const FLAG_WITHOUT_VALUE = /^(-[dit]+|--detach|--rm)$/;
@@ -22,8 +22,8 @@ const REPEATED_FLAG = /Flag (--[\w-]+) can only be specified once/;
 
 /** Returns the hints, keyed by the rejected flag or argument. Those for flags come first. */
 export function findHints(error: unknown, command: CommandSummary, argv: readonly string[]): Hints {
-  const template = findTemplate(argv);
-  if (template !== undefined && isParseError(error)) return new Map([['--format', suggestJq(template, command.name)]]);
+  const jq = isParseError(error) ? suggestJq(command.name, argv) : undefined;
+  if (jq !== undefined) return new Map([['--format', jq]]);
   const hints = new Map<string, string>();
   for (const flag of unknownFlagsOf(error).flatMap((word) => splitFlags(word, command))) {
     const variables = ENV_FLAG.test(flag) && takesEnsembleSettings(command) ? listRejectedVariables(argv) : [];

@@ -247,8 +247,10 @@ export class Output {
   }
 
   /** With `--json`, says why a result is negative, because a failed job's log may show nothing but stderr. */
-  explainNegativeJson(lines: readonly string[]): void {
-    if (this.isJson && !this.#isJsonMerged) this.printInfo(lines.join('\n  '));
+  explainNegativeJson(summary: string, causes: readonly string[], nextSteps: readonly string[]): void {
+    if (!this.isJson || this.#isJsonMerged) return;
+    this.printInfo([summary, ...causes].join('\n  '));
+    for (const step of nextSteps) this.printInfo(`next: ${step}`);
   }
 
   /** Writes the failure of the command to stderr, with its cause and its suggestions. */

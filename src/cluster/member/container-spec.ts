@@ -48,7 +48,7 @@ export function findHeapWarnings(userOptions: string, heapBytes: number): string
   const setsInitialHeap = heapBytes <= SMALL_HEAP_BYTES && !MAX_HEAP_OPTION.test(userOptions);
   const patterns = [DERIVED_MAX_HEAP_OPTION, ...(setsInitialHeap ? [DERIVED_INITIAL_HEAP_OPTION] : [])];
   const names = patterns.flatMap((pattern) => userOptions.match(pattern) ?? []);
-  return names.map((name) => `Java option ${name} does not size the heap, because zkd overrides it. Use --heap SIZE`);
+  return names.map((name) => `Java option ${name} is overridden by zkd, which sizes the heap with --heap`);
 }
 
 /** Returns a server's Java options. The user's options come last, so that they override zkd's. */

@@ -29,7 +29,7 @@ export function variableWarnings(reference: string, { env = {} }: ImageSummary):
   if (env['JVMFLAGS']?.includes('-Xmx'))
     warnings.push(`JVMFLAGS of image ${reference} sets the heap size, which overrides --heap but not the memory limit`);
   else if (env['JVMFLAGS']?.includes('-XX:MaxRAM'))
-    warnings.push(`JVMFLAGS of image ${reference} does not size the heap, because zkd overrides it. Use --heap SIZE`);
+    warnings.push(`The heap size in JVMFLAGS of image ${reference} is overridden by zkd, which sets it with --heap`);
   return warnings;
 }
 

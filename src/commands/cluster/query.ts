@@ -79,7 +79,8 @@ crst and srst require a confirmation, because they reset counters that your moni
     const members = await this.execute(planQuery({ word, targets, probe, timeoutMs: flags.timeout, signal, warn }));
     const result: QueryResult = { word, members, dryRun: this.isDryRun };
     if (result.dryRun) return result;
-    if (members.every(({ answer }) => answer === null)) throw await noResponseError(result, ensemble);
+    if (members.every(({ answer }) => answer === null))
+      throw await this.targets.explainOutage(await noResponseError(result, ensemble), await this.targets.first());
     await this.#printResponses(members);
     await this.#reportFailures(result, ensemble);
     if (word.startsWith('wch'))

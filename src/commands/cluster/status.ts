@@ -63,7 +63,11 @@ To check a ZooKeeper that zkd does not manage, pass --connect, --docker, --kube 
     if (!result.healthy) {
       this.setExitCode('negative');
       const causes = result.causes.map(({ member, cause }) => `member ${member}: ${cause}`);
-      this.output.explainNegativeJson(['The ensemble is not healthy', ...causes]);
+      this.output.explainNegativeJson(
+        `Not healthy: ${this.output.fullTargetName}`,
+        causes,
+        this.#withTargetFlags(result).suggestions,
+      );
       if (parsed.flags.timeout === undefined && view.members.some(hasTimedOut)) this.output.suggestNext(WAIT_LONGER);
       for (const suggestion of result.suggestions) this.output.suggestNext(suggestion);
     }

@@ -64,7 +64,13 @@ Works with any ZooKeeper, and opens no session. If a server does not allow the f
         this.output.foreground = undefined;
       }
     };
-    await this.stream(watch).finally(() => finished.abort());
+    try {
+      await this.stream(watch);
+    } catch (error) {
+      throw await this.targets.explainOutage(error, await this.targets.first());
+    } finally {
+      finished.abort();
+    }
     return lastReport as LoadReport;
   }
 

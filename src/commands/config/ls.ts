@@ -23,9 +23,11 @@ export default class ConfigLs extends ConfigurationCommand<LsResult> {
 
   async run(): Promise<LsResult> {
     const { args, flags } = await this.parse(ConfigLs);
-    const { keys } = await this.inSession(flags, (session) =>
-      this.read(session, { root: flags.root, prefix: args.prefix }),
-    );
+    const { keys } = await this.inSession(flags, async (session) => {
+      const configuration = await this.read(session, { root: flags.root, prefix: args.prefix });
+      if (configuration.keys.size === 0) await this.warnIfChrootIsMissing(session);
+      return configuration;
+    });
     const rows = [...keys.values()];
     const result = { keys: rows.map(({ key, version, value }) => ({ key, version, dataLength: value.length })) };
     await this.output.printList(rows, result, keyList, flags.output);

@@ -50,6 +50,7 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     const { unfiltered, unregistered, agent } = await this.inSession(flags, async (session) => {
       const listing = await this.registrations(flags, session, query);
       const isEmpty = listing.registrations.length === 0;
+      if (isEmpty) await this.warnIfChrootIsMissing(session);
       const explanation = isEmpty
         ? await this.explainMissing(flags, session, listing, query)
         : await this.#explainWithoutRequests(listing, query);

@@ -2,15 +2,19 @@
  * Finds the secrets of an application in its container's variables, and removes secrets from its output. These rules
  * extend those of `redact.ts`, which also decide what an ensemble stores, and therefore cannot change. Pure.
  */
-import { hasCredentials, listSecretParts } from './credentials.js';
+import { stripVTControlCharacters } from 'node:util';
+import { hasCredentials, listPasswords } from './credentials.js';
 import { escapeRegExp } from './escape-regexp.js';
 import { linesOf } from './lines.js';
-import { isSecretSetting, REDACTED, Redactor } from './redact.js';
+import { isSecretSetting, listSecretValues, REDACTED, Redactor } from './redact.js';
+import { urlDecodeName } from './url-decode.js';
 
 /** The ends of names that are usual for the secrets of applications, but not for the settings of ZooKeeper. */
 const NAME_END = '(?:(?:api|access|private)[_-]?key|_pass|_pwd)';
 const SECRET_NAME = new RegExp(`${NAME_END}$`, 'i');
 const SECRET_VALUE = /(api|access|private)[_-]?key=|\bBearer \S/i;
+/** Many of these variables are harmless, so records may have them. A quote loses little without their values. */
+const POSSIBLE_SECRET_NAME = /(?:^|_)(?:key|pass|pw|(?<=_)pwd)(?:_?\d+)?$/i;
 
 /** Each of these matches only the secret. */
 const SECRETS_IN_TEXT: readonly RegExp[] = [
@@ -46,9 +50,10 @@ export function isSecretVariable(name: string, value: string): boolean {
 function listSpellings(value: string): string[] {
   const inText = SECRETS_IN_TEXT.flatMap((pattern) => value.match(pattern) ?? []);
   const afterUser = /^[\w.@-]+:([^/].*)/.exec(value)?.slice(1) ?? [];
-  const parts = [...linesOf(value), ...listSecretParts(value), ...inText, ...afterUser];
+  const parts = [...linesOf(value), ...listPasswords(value), ...listSecretValues(value), ...inText, ...afterUser];
   return parts.flatMap((part) => [
     part,
+    urlDecodeName(part),
     JSON.stringify(part).slice(1, -1),
     new URLSearchParams({ '': part }).toString().slice(1),
   ]);
@@ -56,7 +61,9 @@ function listSpellings(value: string): string[] {
 
 /** Returns the values of a container's secret variables for {@link redactOutput}, with the longest first. */
 export function listSecrets({ image, env }: Application): string[] {
-  const variables = Object.entries(env).filter(([name, value]) => isSecretVariable(name, value));
+  const variables = Object.entries(env).filter(
+    ([name, value]) => POSSIBLE_SECRET_NAME.test(name) || isSecretVariable(name, value),
+  );
   const spellings = new Set(variables.flatMap(([, value]) => listSpellings(value)));
   const isDistinctive = (text: string): boolean =>
     text.length >= MIN_LENGTH && !COMMON_WORD.test(text) && !image.includes(text);
@@ -71,7 +78,8 @@ function redactValue(text: string, secret: string): string {
 
 /** Removes known secrets, and all that looks like a secret, from a log or from the output of a health check. */
 export function redactOutput(text: string, secrets: readonly string[] = []): string {
-  const withoutKnown = secrets.reduce(redactValue, text);
+  // Colour codes could separate a name from its value.
+  const withoutKnown = secrets.reduce(redactValue, stripVTControlCharacters(text));
   const withoutRecognized = SECRETS_IN_TEXT.reduce((rest, pattern) => rest.replace(pattern, REDACTED), withoutKnown);
   return new Redactor([]).text(withoutRecognized);
 }

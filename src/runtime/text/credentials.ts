@@ -67,9 +67,7 @@ const findSecretSettings = (input: string): Credential[] =>
 /** Whether a line seems to contain a user's password or a private key. */
 export const hasCredentials = (line: string): boolean => findCredentials(line).length > 0;
 
-/** Returns the passwords and the values of secret settings that a text contains. */
-export const listSecretParts = (text: string): string[] =>
-  [...findCredentials(text), ...findSecretSettings(text)].map(({ secret }) => secret);
+export const listPasswords = (text: string): string[] => findCredentials(text).map(({ secret }) => secret);
 
 /** Replaces the credentials that the words of `input` contain wherever `text` repeats them. */
 export function maskCredentials(text: string, input: readonly string[] = [text]): string {

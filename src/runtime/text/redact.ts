@@ -71,6 +71,12 @@ export class Redactor {
 /** Matches a key such as `jmxremote.password.file`, whose value is a path. */
 const FILE_KEY = /[._-]file$/i;
 
+/** Returns the values that {@link Redactor} recognizes in a text. */
+export function listSecretValues(text: string): string[] {
+  const assigned = Array.from(text.matchAll(ASSIGNMENT), (match) => match.at(-1) ?? '');
+  return [...assigned.map((value) => value.replace(/^(["'])(.*)\1$/, '$2')), ...(text.match(URL_PASSWORD) ?? [])];
+}
+
 export const containsSecret = (text: string): boolean => new Redactor([]).text(text) !== text;
 
 /** Returns whether the key or the value of a setting looks secret. An empty value reveals nothing. */

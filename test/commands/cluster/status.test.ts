@@ -39,7 +39,7 @@ describe('cluster status', () => {
     const unhealthy = await runJson('cluster:status', [], world);
     expect(unhealthy).toMatchObject({
       exitCode: 10,
-      stderr: 'The ensemble is not healthy\n  member 2: its container is paused\n',
+      stderr: 'Not healthy: ensemble "zk"\n  member 2: its container is paused\nnext: zkd cluster up zk\n',
       document: {
         healthy: false,
         causes: [{ member: 2, cause: 'its container is paused' }],

@@ -22,7 +22,11 @@ it.each([
 ])('the short help of %s has a few rows, and lists below %s the field %s', (name, path, field) => {
   const fields = listFields(name, false);
   expect(fields[path]?.split(', ')).toContain(field);
-  expect(Object.keys(fields).length).toBeLessThanOrEqual(8);
+  expect(Object.keys(fields).length).toBeLessThanOrEqual(9);
+});
+
+it('a field that depends on the arguments is marked', () => {
+  expect(listFields('lock inspect', false)['.']?.split(', ')).toContain('lock?');
 });
 
 it('the other commands list their fields only with --help-all', () => {

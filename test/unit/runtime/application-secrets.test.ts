@@ -14,6 +14,7 @@ describe('the output of an application', () => {
     'Authorization: Basic hunter2',
     'token: Bearer hunter2',
     'cannot connect to app:hunter2@tcp(db:3306)/shop',
+    '\x1b[3mpassword\x1b[0m\x1b[2m=\x1b[0mhunter2',
     'started with --db-password hunter2',
   ])('loses the secret of "%s" without any variable', (line) => {
     expect(redactOutput(line)).not.toContain('hunter2');
@@ -23,6 +24,14 @@ describe('the output of an application', () => {
     [{ DB_PASSWORD: 'hunter2' }, 'wrong: hunter2.', 'wrong: <redacted>.'],
     [{ DB_PASS: 'two words, one' }, 'DB_PASS=two words, one!', 'DB_PASS=<redacted>'],
     [{ DATABASE_URL: 'postgres://app:s3cr3t-pw@db/shop' }, 'login with s3cr3t-pw', 'login with <redacted>'],
+    [{ REDIS_URL: 'redis://:s3cr3t-pw@cache' }, 'AUTH s3cr3t-pw', 'AUTH <redacted>'],
+    [{ AMQP_URL: 'amqp://app:s3cr3t%40pw@queue' }, 'tried s3cr3t@pw', 'tried <redacted>'],
+    [{ DSN: 'Server=db;Password=s3cr3t;' }, 'tried s3cr3t', 'tried <redacted>'],
+    [
+      { PASS: 'first', DB_PASS_1: 'second', MASTER_KEY: 'third' },
+      'first second third',
+      '<redacted> <redacted> <redacted>',
+    ],
     [{ JAVA_OPTS: '-Xmx1g -Ddb.password=s3cr3t-pw' }, 'tried s3cr3t-pw', 'tried <redacted>'],
     [{ TLS_PRIVATE_KEY: 'first-line\nsecond-line' }, 'bad key: second-line', 'bad key: <redacted>'],
     [{ AUTH_TOKEN: 'a/b+c"defgh' }, 'GET /?t=a%2Fb%2Bc%22defgh, "a/b+c\\"defgh"', 'GET /?t=<redacted>, "<redacted>"'],
@@ -32,7 +41,7 @@ describe('the output of an application', () => {
   });
 
   it.each([
-    [{ MODE: 'production' }, 'running in production'],
+    [{ MODE: 'production', PWD: '/srv/app' }, 'running in production from /srv/app'],
     [{ POSTGRES_PASSWORD: 'postgres' }, 'role "postgres" does not exist'],
     [{ KEYSTORE_PASSWORD: 'password' }, 'keystore password was incorrect'],
     [{ TOKEN_REQUIRED: 'true', DB_PASS: 'test' }, 'true for the latest release'],

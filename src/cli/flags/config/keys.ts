@@ -8,7 +8,7 @@ const key = customArg({ ignoreStdin: true, parse: async (input) => parseKey(inpu
 export const keyArgument = { key: key({ description: 'Name of the key, such as shop/db.url.', required: true }) };
 export const valueArgument = {
   value: stringArg({
-    description: 'Value as text, or - for stdin. If it starts with a dash, put "--" before it.',
+    description: 'Value as text, or - for stdin. Put "--" before other text that starts with a dash.',
     ignoreStdin: true,
   }),
 };

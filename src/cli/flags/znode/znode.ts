@@ -34,7 +34,7 @@ export const rootArgument = { path: znodePath({ description: 'Path of the znode.
 
 export const dataArgument = {
   data: stringArg({
-    description: 'Data as text, or - for stdin. If it starts with a dash, put "--" before it.',
+    description: 'Data as text, or - for stdin. Put "--" before other text that starts with a dash.',
     ignoreStdin: true,
   }),
 };
