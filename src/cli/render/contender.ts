@@ -26,10 +26,10 @@ interface Line {
 }
 
 export function renderLock(
-  { path, recipe, kind, held, capacity, holders, waiters, warnings }: LockState,
+  { path, recipe, kind, held, capacity, holders, waiters, warnings, changing }: LockState,
   style: Style,
 ): string[] {
-  const count = capacity !== null && kind === 'semaphore' ? `, ${holders.length} of ${capacity}` : '';
+  const count = capacity !== null && kind === 'semaphore' && !changing ? `, ${holders.length} of ${capacity}` : '';
   const state = held ? style.warning(`held${count}`) : style.good('free');
   const heading = `${style.strong(path)}  ${state} (recipe: ${recipe})`;
   const lines = [
@@ -39,10 +39,12 @@ export function renderLock(
   return [heading, ...queueLines(lines, style), ...renderWarnings(warnings, style)];
 }
 
-export function renderElection({ path, recipe, leader, candidates, warnings }: ElectionState, style: Style): string[] {
+export function renderElection(election: ElectionState, style: Style): string[] {
+  const { path, recipe, leader, candidates, warnings, changing } = election;
   const leaderName = leader && contenderName(leader);
   const leadership = leaderName === null ? 'has a leader' : `led by ${shortenName(leaderName)}`;
-  const state = leader ? style.good(leadership) : style.warning('has no leader');
+  const absence = changing ? 'has an unknown leader' : 'has no leader';
+  const state = leader ? style.good(leadership) : style.warning(absence);
   const heading = `${style.strong(path)}  ${state} (recipe: ${recipe})`;
   const lines = [
     ...(leader ? [{ mark: '●', contender: leader }] : []),

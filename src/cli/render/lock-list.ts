@@ -25,7 +25,10 @@ export const lockList = (style: Style): ListView<LockState> => ({
     { title: 'PATH', cell: ({ path }) => path },
     { title: 'RECIPE', dropOrder: 1, cell: ({ recipe }) => recipe },
     { title: 'STATE', dropOrder: 3, cell: ({ held }) => (held ? style.warning('held') : style.good('free')) },
-    { title: 'HOLDER', cell: ({ holders }) => formatFirst(holders, describeContender) },
+    {
+      title: 'HOLDER',
+      cell: ({ holders, changing }) => (changing ? 'unknown' : formatFirst(holders, describeContender)),
+    },
     {
       title: 'AGE',
       dropOrder: 2,
@@ -51,7 +54,13 @@ export const electionList = (style: Style): ListView<ElectionState> => ({
   columns: [
     { title: 'PATH', cell: ({ path }) => path },
     { title: 'RECIPE', dropOrder: 1, cell: ({ recipe }) => recipe },
-    { title: 'LEADER', cell: ({ leader }) => (leader ? describeContender(leader) : style.warning('nobody')) },
+    {
+      title: 'LEADER',
+      cell: ({ leader, changing }) => {
+        if (leader) return describeContender(leader);
+        return changing ? 'unknown' : style.warning('nobody');
+      },
+    },
     { title: 'AGE', dropOrder: 2, cell: ({ leader }) => (leader ? formatAge(leader.ageMs) : '-') },
     {
       title: 'CANDIDATES',

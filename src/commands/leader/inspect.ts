@@ -4,7 +4,7 @@ import { adminFlag } from '../../cli/flags/target/session.js';
 import { optionalPathArgument } from '../../cli/flags/znode/znode.js';
 import { NO_ELECTIONS } from '../../cli/render/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadInspection, type ElectionState } from '../../services/recipes/index.js';
+import { describeMissingLeader, loadInspection, type ElectionState } from '../../services/recipes/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
@@ -76,9 +76,10 @@ Without PATH, it searches the whole tree and shows all elections.`;
     return result;
   }
 
-  async #printLeader({ path, leader, warnings }: ElectionState): Promise<void> {
+  async #printLeader(election: ElectionState): Promise<void> {
+    const { path, leader, warnings } = election;
     if (!leader)
-      throw new ZkdError('not-found', `"${path}" has no leader`, {
+      throw new ZkdError('not-found', describeMissingLeader(election), {
         suggestions: [cmd`zkd leader watch ${path}`],
         details: { path },
       });

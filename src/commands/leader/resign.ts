@@ -5,7 +5,7 @@ import { electionPathArgument } from '../../cli/flags/znode/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadInspection, REVOKE_REQUEST, type Contender } from '../../services/recipes/index.js';
+import { describeMissingLeader, loadInspection, REVOKE_REQUEST, type Contender } from '../../services/recipes/index.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
 import { readOwners } from '../../servers/sessions/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -63,9 +63,10 @@ This works only for a leader that was started with "zkd leader run".`;
     const result = await this.withLookup(flags, async (lookup) => {
       const { session, signal } = lookup;
       const { requestResignation, declarationOf, inspectElection, withOwner } = await loadInspection();
-      const { leader, recipe } = (await inspectElection(session, path)).state;
+      const { state } = await inspectElection(session, path);
+      const { leader, recipe } = state;
       if (!leader)
-        throw new ZkdError('not-found', `"${path}" has no leader`, {
+        throw new ZkdError('not-found', describeMissingLeader(state), {
           suggestions: [cmd`zkd leader inspect ${path}`],
         });
       const owners = await readOwners(lookup, [declarationOf(leader)]);

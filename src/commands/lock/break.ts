@@ -63,7 +63,7 @@ With --force, a holder that is still alive may keep working, so two processes ca
     });
     const { isDryRun: dryRun } = this;
     if (!broken) return { path, broken: false, holders: [], dryRun };
-    const { holders, minimumHold } = broken;
+    const { holders, minimumHold, hadHolder } = broken;
     for (const holder of holders)
       this.output.summarize(
         `${dryRun ? 'Would release' : 'Released'} ${holder.node}, held by ${describeContender(holder)}`,
@@ -76,7 +76,10 @@ With --force, a holder that is still alive may keep working, so two processes ca
           : `Removed ${node}, which held the lock until ${until}`,
       );
     }
-    if (holders.length === 0 && !minimumHold) this.output.printInfo(this.output.withTarget(`Nobody holds "${path}"`));
+    if (holders.length === 0 && !minimumHold) {
+      const outcome = hadHolder ? `The holder has already released "${path}"` : `Nobody holds "${path}"`;
+      this.output.printInfo(this.output.withTarget(outcome));
+    }
     if (holders.length > 0 && flags.force)
       this.output.printWarning(
         'The old holder may still be alive and keep working as if it held the lock. A disconnected zkd stops within its session timeout, but other programs may never stop',

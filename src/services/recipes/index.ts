@@ -6,6 +6,7 @@ export { startMinimumHold } from './hold/minimum-hold.js';
 export { keepLock } from './hold/keep-lock.js';
 export {
   contenderName,
+  describeMissingLeader,
   hasUnknownCandidates,
   hasUnknownWaiters,
   isLongName,

@@ -15,6 +15,8 @@ export interface WalkOptions extends ReadParts {
   readonly width?: number;
   /** Returns true for nodes to omit together with everything below them. */
   readonly skip?: (path: string) => boolean;
+  /** Also yields the nodes that were listed, but no longer existed when they were read. */
+  readonly withVanished?: boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -85,7 +87,7 @@ export class ReadAhead {
       this.#scheduleRequests();
       if (first.kind === 'entry' && first.state === 'ready') {
         unlink(first);
-        if (first.node.access !== 'gone') return first.node;
+        if (first.node.access !== 'gone' || this.#options.withVanished === true) return first.node;
       } else {
         await this.#notifier.next();
       }

@@ -12,7 +12,13 @@ import {
 } from '../../../servers/sessions/index.js';
 import { parentPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
-import { describeMinimumHold, type Contender, type MinimumHold, type QueuedNode } from './contender.js';
+import {
+  describeChanging,
+  describeMinimumHold,
+  type Contender,
+  type MinimumHold,
+  type QueuedNode,
+} from './contender.js';
 import { declarationOf, inspectLock, withOwner } from './inspect.js';
 import { endMinimumHold } from './minimum-hold-node.js';
 
@@ -121,6 +127,8 @@ export async function removeHolder(
 export interface BrokenLock {
   readonly holders: readonly Contender[];
   readonly minimumHold?: MinimumHold;
+  /** Whether the lock had a holder when it was inspected. That holder may have left before it could be removed. */
+  readonly hadHolder: boolean;
 }
 
 /**
@@ -130,6 +138,7 @@ export interface BrokenLock {
 export async function planBreak(lookup: LookupContext, path: string, force: boolean): Promise<ChangePlan<BrokenLock>> {
   const { session } = lookup;
   const { state } = await inspectLock(session, path);
+  if (state.changing) throw changingError(path, force);
   const owners = await readOwners(lookup, state.holders.map(declarationOf));
   const assessments = state.holders.map((holder) => ({
     holder,
@@ -143,6 +152,7 @@ export async function planBreak(lookup: LookupContext, path: string, force: bool
   const resultOf = (holders: typeof state.holders): BrokenLock => ({
     holders: holders.map(withOwner(owners.of)),
     ...(minimumHold && { minimumHold }),
+    hadHolder: state.holders.length > 0,
   });
   return {
     preview: () => resultOf(state.holders),
@@ -157,6 +167,12 @@ export async function planBreak(lookup: LookupContext, path: string, force: bool
     },
   };
 }
+
+const changingError = (path: string, force: boolean): ZkdError =>
+  new ZkdError(force ? 'conflict' : 'refused', `${describeChanging(path)}, so it was not released`, {
+    details: { path },
+    suggestions: ['Its holders release it by themselves. To keep it free, stop its clients'],
+  });
 
 const stillHeldError = (path: string, hold: MinimumHold): ZkdError =>
   new ZkdError('refused', `"${path}" was not released: it is held ${describeMinimumHold(hold)}`, {

@@ -100,6 +100,8 @@ export interface LockState<Member extends QueuedNode = Contender> {
   readonly holders: readonly Member[];
   readonly waiters: readonly Member[];
   readonly warnings: readonly string[];
+  /** Present if the lock changes hands too quickly to read its holders. It then counts as held. */
+  readonly changing?: true;
   /** The time for which `--at-least` keeps the lock held. It is absent if there is none or if it has expired. */
   readonly minimumHold?: MinimumHold;
 }
@@ -130,7 +132,15 @@ export interface ElectionState<Member extends QueuedNode = Contender> {
    */
   readonly candidates: readonly Member[];
   readonly warnings: readonly string[];
+  /** Present if the leadership changes hands too quickly to read the leader. */
+  readonly changing?: true;
 }
+
+export const describeChanging = (path: string): string => `"${path}" changes hands too quickly to read who has it`;
+
+/** Explains why a report of an election names no leader. */
+export const describeMissingLeader = ({ path, changing }: ElectionState<QueuedNode>): string =>
+  changing ? describeChanging(path) : `"${path}" has no leader`;
 
 /** The standbys of these systems only watch the leader's znode, unless they use a latch, whose znodes are numbered. */
 const SINGLE_ZNODE_RECIPES: readonly Recipe[] = [
@@ -140,13 +150,13 @@ const SINGLE_ZNODE_RECIPES: readonly Recipe[] = [
   'pulsar',
 ];
 
-/** Whether the election may have standbys without a znode. */
-export const hasUnknownCandidates = ({ recipe, leader }: ElectionState): boolean =>
-  SINGLE_ZNODE_RECIPES.includes(recipe) && leader?.sequence === null;
+/** Whether the election may have standbys that have no znode, or that could not be read. */
+export const hasUnknownCandidates = ({ recipe, leader, changing = false }: ElectionState): boolean =>
+  changing || (SINGLE_ZNODE_RECIPES.includes(recipe) && leader?.sequence === null);
 
-/** Whether the lock may have waiters without a znode. Those of Hive remove their znodes between attempts. */
-export const hasUnknownWaiters = ({ recipe, waiters }: LockState): boolean =>
-  recipe === 'hive-lock' && waiters.length === 0;
+/** Whether the lock may have waiters although none was read. Those of Hive remove their znodes between attempts. */
+export const hasUnknownWaiters = ({ recipe, waiters, changing = false }: LockState): boolean =>
+  (changing || recipe === 'hive-lock') && waiters.length === 0;
 
 /** The data that a client writes to a holder's node to ask for the lock's release, as Curator's `Revoker` does. */
 export const REVOKE_REQUEST = '__REVOKE__';

@@ -52,9 +52,9 @@ export async function findElections(
   return { states: states.filter(({ path }) => !queues.has(path)), denied };
 }
 
-function mayBeElection({ recipe, leader, candidates }: ElectionState<QueuedNode>): boolean {
+function mayBeElection({ recipe, leader, candidates, changing }: ElectionState<QueuedNode>): boolean {
   // zkd uses these node names only for locks, so the path is not an election if all contenders are zkd processes.
-  if (recipe === 'curator-selector')
+  if (recipe === 'curator-selector' && !changing)
     return [leader, ...candidates].some((contender) => contender && !declarationOf(contender));
   return recipe === 'kazoo-election' || recipe === 'go-zookeeper-lock' || !LOCK_RECIPE_PATTERN.test(recipe);
 }
@@ -101,7 +101,8 @@ async function findPaths(
   const semaphores = new Set<string>();
   const denied: string[] = [];
   const skip = (path: string): boolean => path === '/zookeeper' || path === '/zkd';
-  for await (const { path, isDenied } of walk(session, root, { skip, signal })) {
+  // The contenders of a busy lock may all be gone before the walk reads them.
+  for await (const { path, isDenied } of walk(session, root, { skip, signal, withVanished: true })) {
     onVisit?.();
     if (isDenied) denied.push(path);
     if (looksLikeLeader(`${session.chroot ?? ''}${path}`)) paths.add(path);

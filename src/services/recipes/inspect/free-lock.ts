@@ -60,6 +60,7 @@ export class FreeLockCondition implements Condition<null> {
     if (await hasSemaphoreWaiters(session, path)) return handover;
     const { held, minimumHold } = await this.#inspect(session);
     if (minimumHold) return { state: `"${path}" is held ${describeMinimumHold(minimumHold)}` };
+    this.#wasHeld ||= held;
     if (held) return { state: `"${path}" is held` };
     const after = await readQueueRevisions(session, path);
     return isDeepStrictEqual(before, after) ? { value: null } : handover;

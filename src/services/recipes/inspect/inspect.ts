@@ -28,8 +28,6 @@ import { ignoreError } from '../../../runtime/ignore-error.js';
 /** Returns the owner of a contender. */
 export type OwnerOf = (session: string | null, declared: DeclaredOwner | null) => Owner;
 
-const now = (): number => Date.now();
-
 /** Returns what the owner of a contender has written about itself. */
 export const declarationOf = ({ data }: QueuedNode): DeclaredOwner | null =>
   data === null ? null : readDeclaration(Buffer.from(data));
@@ -62,7 +60,7 @@ export async function inspectLock(
   path: string,
   { allowsOtherChildren = false }: { readonly allowsOtherChildren?: boolean } = {},
 ): Promise<PathState<LockState<QueuedNode>>> {
-  const snapshot = await readSnapshot(session, { path, now });
+  const snapshot = await readSnapshot(session, path);
   const children = snapshot.children.filter(({ name }) => name !== MINIMUM_HOLD_NODE);
   const found = inspectContenders({ ...snapshot, children }, allowsOtherChildren);
   const activeHold = findMinimumHold(snapshot);
@@ -131,7 +129,7 @@ export async function inspectElection(
   session: ZooKeeperSession,
   path: string,
 ): Promise<PathState<ElectionState<QueuedNode>>> {
-  const snapshot = await readSnapshot(session, { path, now });
+  const snapshot = await readSnapshot(session, path);
   const pathWithChroot = fullPath(session, path);
   const siblings = looksLikeLeader(pathWithChroot) ? await readSiblings(session, path) : [];
   const known = readLeader(pathWithChroot, snapshot.node.data, siblings);
@@ -171,7 +169,7 @@ async function readKnownElection(
 ): Promise<ElectionState<QueuedNode>> {
   const chroot = session.chroot ?? '';
   const candidatesPath = known.candidates === null ? null : known.candidates.slice(chroot.length);
-  const others = candidatesPath === null ? [] : await readChildren(session, candidatesPath);
+  const others = candidatesPath === null ? [] : (await readChildren(session, candidatesPath)).nodes;
   const leader = toUnnumberedContender({ ...node, name: '' }, { nowMs, position: 0, waitsFor: [], data: known.name });
   const numberOf = ({ name }: SnapshotNode): string => parseContenderName(name)?.number ?? '';
   const queue = others

@@ -5,19 +5,38 @@ import { joinPath, type NodeData, type ZooKeeperSession } from '../../../zookeep
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { parseContenderName } from './layouts.js';
 import type { SnapshotNode, Snapshot } from './snapshot.js';
+import { readQueues } from './states.js';
 
 /** The maximum number of concurrent reads. A higher number is not faster. */
 const READ_CONCURRENCY = 64;
+/** How often a lock is read before it counts as changing hands too quickly. */
+const MAX_READS = 3;
 
-export interface ReadRequest {
-  readonly path: string;
-  readonly now: () => number;
+interface Listing {
+  readonly nodes: readonly SnapshotNode[];
+  /** The full paths of the listed contenders that no longer exist. */
+  readonly vanished: readonly string[];
 }
+
+const NO_CHILDREN: Listing = { nodes: [], vanished: [] };
 
 /**
  * Reads a lock's znode and the contenders that still exist. Rejects with `not-found` if the lock's znode is missing.
  */
-export async function readSnapshot(session: ZooKeeperSession, { path, now }: ReadRequest): Promise<Snapshot> {
+export const readSnapshot = (session: ZooKeeperSession, path: string): Promise<Snapshot> =>
+  repeatWhileChanging(() => readOnce(session, path), hasChangingQueue);
+
+/** Reads again if the listed holders have vanished, because a contender that joined later may have the lock by now. */
+export async function repeatWhileChanging<T>(read: () => Promise<T>, isChanging: (result: T) => boolean): Promise<T> {
+  let result = await read();
+  for (let count = 1; count < MAX_READS && isChanging(result); count += 1) result = await read();
+  return result;
+}
+
+const hasChangingQueue = (snapshot: Snapshot): boolean =>
+  snapshot.vanished.length > 0 && readQueues(snapshot, 'lock').queues.some(({ isChanging }) => isChanging);
+
+async function readOnce(session: ZooKeeperSession, path: string): Promise<Snapshot> {
   const reads = [readRoot(session, path), session.children(path)] as const;
   // If the znode is missing, both fail, and the first has the better advice.
   await Promise.allSettled(reads);
@@ -26,12 +45,19 @@ export async function readSnapshot(session: ZooKeeperSession, { path, now }: Rea
     names.some((name) => parseContenderName(name)?.family === 'kazoo-lease') || isNumber(node.data);
   const [children, locks, leases, kazooQueue] = await Promise.all([
     readNodes(session, path, names),
-    names.includes('locks') ? readChildren(session, joinPath(path, 'locks')) : undefined,
-    names.includes('leases') ? readChildren(session, joinPath(path, 'leases')) : undefined,
-    mayBeKazooSemaphore ? readChildren(session, kazooQueuePath(path)) : [],
+    names.includes('locks') ? readChildren(session, joinPath(path, 'locks')) : NO_CHILDREN,
+    names.includes('leases') ? readChildren(session, joinPath(path, 'leases')) : NO_CHILDREN,
+    mayBeKazooSemaphore ? readChildren(session, kazooQueuePath(path)) : NO_CHILDREN,
   ]);
-  const semaphore = leases === undefined ? null : { locks: locks ?? [], leases };
-  return { path, node, children, semaphore, kazooQueue, nowMs: now() };
+  return {
+    path,
+    node,
+    children: children.nodes,
+    semaphore: names.includes('leases') ? { locks: locks.nodes, leases: leases.nodes } : null,
+    kazooQueue: kazooQueue.nodes,
+    vanished: [children, locks, leases].flatMap(({ vanished }) => vanished),
+    nowMs: Date.now(),
+  };
 }
 
 /** Returns the sibling of a kazoo semaphore in which its clients wait for a lease. */
@@ -49,27 +75,27 @@ async function readRoot(session: ZooKeeperSession, path: string): Promise<Snapsh
 }
 
 /** Reads all children of the path. Returns an empty list if the path does not exist. */
-export async function readChildren(session: ZooKeeperSession, path: string): Promise<SnapshotNode[]> {
+export async function readChildren(session: ZooKeeperSession, path: string): Promise<Listing> {
   try {
     return await readNodes(session, path, (await session.children(path)).children);
   } catch (error) {
-    if (hasReason(error, 'no-node')) return [];
+    if (hasReason(error, 'no-node')) return NO_CHILDREN;
     throw error;
   }
 }
 
-/** Reads children in the order of `names`, and leaves out those that no longer exist. */
-export async function readNodes(
-  session: ZooKeeperSession,
-  path: string,
-  names: readonly string[],
-): Promise<SnapshotNode[]> {
+/** Reads children in the order of `names`. */
+export async function readNodes(session: ZooKeeperSession, path: string, names: readonly string[]): Promise<Listing> {
   const nodesByName = new Map<string, SnapshotNode>();
   await forEachConcurrently(names, READ_CONCURRENCY, async (name) => {
     const node = await readNode(session, joinPath(path, name));
     if (node) nodesByName.set(name, { path: joinPath(path, name), name, ...node });
   });
-  return names.flatMap((name) => nodesByName.get(name) ?? []);
+  const vanishedNames = names.filter((name) => !nodesByName.has(name) && parseContenderName(name));
+  return {
+    nodes: names.flatMap((name) => nodesByName.get(name) ?? []),
+    vanished: vanishedNames.map((name) => joinPath(path, name)),
+  };
 }
 
 /** Reads a node. Returns null if it no longer exists, and only its stat if access to the data is denied. */

@@ -1,7 +1,7 @@
 /** Reads locks and elections, and adds the owners of their contenders. */
 import { checkServers, type LookupContext, type Owner } from '../../../servers/sessions/index.js';
 import type { SessionSource } from '../../../zookeeper/index.js';
-import { contenderName, type Contender, type QueuedNode } from './contender.js';
+import { contenderName, describeChanging, type Contender, type QueuedNode } from './contender.js';
 import { findElections, findLocks } from './find-locks.js';
 import { buildWaitGraph, sessionsOf, type WaitGraph } from './graph.js';
 import { readHolders } from './holders.js';
@@ -64,6 +64,7 @@ export async function reportLock(lookup: LookupContext, path: string, { allowsMi
 
 export async function reportGraph(lookup: LookupContext, root: string): Promise<GraphResult> {
   const locks = await reportLocks(lookup, root);
+  for (const { path, changing } of locks) if (changing) lookup.warn(describeChanging(path));
   const graph = buildWaitGraph(locks, contenderName);
   const graphSessions = new Set(sessionsOf(graph));
   const owners: Record<string, Owner> = {};
@@ -106,7 +107,7 @@ export async function* reportHolders(
     path,
     open,
     keyOf,
-    readHolders: (session) => readHolders(session, path, topic),
+    readHolders: (session) => readHolders(session, path, topic, () => lookup.warn(describeChanging(path))),
   });
   for await (const { type, time, held } of events) {
     const holder = known.get(keyOf(held)) ?? withOwner(await lookUpOwners(lookup, [held]))(held);

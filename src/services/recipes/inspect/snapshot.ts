@@ -18,6 +18,8 @@ export interface Snapshot {
   readonly semaphore: { readonly locks: readonly SnapshotNode[]; readonly leases: readonly SnapshotNode[] } | null;
   /** The children of `PATH-__lock__`, the sibling in which the contenders for a kazoo semaphore queue. */
   readonly kazooQueue: readonly SnapshotNode[];
+  /** The full paths of the contenders that were listed, but no longer existed when they were read. */
+  readonly vanished: readonly string[];
   /** When the snapshot was taken. */
   readonly nowMs: number;
 }

@@ -1,8 +1,15 @@
 /** Derives the state of locks and elections from the znodes of a path. Pure. */
 import { solrCandidateName } from '../../../applications/index.js';
 import { readPermits } from '../../../servers/sessions/index.js';
-import { nodeName } from '../../../zookeeper/index.js';
-import type { ElectionState, LockKind, LockState, QueuedNode, Recipe } from './contender.js';
+import { joinPath, nodeName, parentPath } from '../../../zookeeper/index.js';
+import {
+  describeChanging,
+  type ElectionState,
+  type LockKind,
+  type LockState,
+  type QueuedNode,
+  type Recipe,
+} from './contender.js';
 import { latchRecipe } from './known-systems.js';
 import { groupByFamily, type ContenderName, type RecipeFamily } from './layouts.js';
 import { numberWarnings } from './number-warnings.js';
@@ -21,6 +28,8 @@ export interface FamilyQueue {
   readonly capacity: number | null;
   /** The contenders, with the lock holders first. */
   readonly queue: readonly QueuedNode[];
+  /** Whether listed contenders have vanished and no holder is left, so that it is unknown who has the lock. */
+  readonly isChanging: boolean;
   readonly warnings: readonly string[];
 }
 
@@ -84,7 +93,7 @@ export function readQueues(
   topic: Topic,
 ): { readonly queues: FamilyQueue[]; readonly others: readonly string[] } {
   const { children, semaphore, path } = snapshot;
-  const { groups, others } = groupByFamily(children.map(({ name }) => name));
+  const { groups, others } = groupByFamily([...children.map(({ name }) => name), ...vanishedNamesIn(snapshot, path)]);
   const nodes = indexByName(children);
   const queues = Array.from(groups, ([family, contenders]) =>
     family === 'kazoo-lease'
@@ -103,6 +112,9 @@ export function readQueues(
   };
 }
 
+const vanishedNamesIn = ({ vanished }: Snapshot, parent: string): string[] =>
+  vanished.filter((path) => parentPath(path) === parent).map(nodeName);
+
 type NodesByName = ReadonlyMap<string, SnapshotNode>;
 
 const indexByName = (nodes: readonly SnapshotNode[]): NodesByName => new Map(nodes.map((node) => [node.name, node]));
@@ -110,11 +122,14 @@ const indexByName = (nodes: readonly SnapshotNode[]): NodesByName => new Map(nod
 function buildLockQueue(
   family: RecipeFamily,
   topic: Topic,
-  contenders: readonly ContenderName[],
+  listed: readonly ContenderName[],
   { nodes, path, nowMs }: { readonly nodes: NodesByName; readonly path: string; readonly nowMs: number },
 ): FamilyQueue {
-  const recipe = recipeOf(family, topic, contenders, { path, nodes });
-  const isReadWrite = contenders.some(({ mode }) => mode === 'read' || mode === 'write');
+  const contenders = listed.filter(({ name }) => nodes.has(name));
+  const isChanging = contenders.length === 0;
+  const samples = isChanging ? listed : contenders;
+  const recipe = recipeOf(family, topic, samples, { path, nodes });
+  const isReadWrite = samples.some(({ mode }) => mode === 'read' || mode === 'write');
   const isLeader =
     TOPIC_BY_FAMILY[family] === 'election' || (topic === 'election' && TOPIC_BY_FAMILY[family] === 'both');
   const modeOf = ({ mode }: ContenderName): QueuedNode['mode'] => {
@@ -131,6 +146,7 @@ function buildLockQueue(
     topic: TOPIC_BY_FAMILY[family],
     capacity: isReadWrite ? null : 1,
     queue,
+    isChanging,
     warnings: [...warningsOf(contenders, queue), ...writerSessionWarnings(queue)],
   };
 }
@@ -153,13 +169,16 @@ function writerSessionWarnings(queue: readonly QueuedNode[]): string[] {
 }
 
 function buildCuratorSemaphore(
-  { nowMs }: Snapshot,
+  snapshot: Snapshot,
   { locks, leases }: NonNullable<Snapshot['semaphore']>,
 ): FamilyQueue | undefined {
+  const { path, nowMs } = snapshot;
   const nodes = indexByName([...locks, ...leases]);
   const granted = groupByFamily(leases.map(({ name }) => name)).groups.get('curator-lease') ?? [];
   const waiting = groupByFamily(locks.map(({ name }) => name)).groups.get('curator-lock') ?? [];
-  if (granted.length + waiting.length === 0) return undefined;
+  const vanished = ['locks', 'leases'].flatMap((part) => vanishedNamesIn(snapshot, joinPath(path, part)));
+  const isChanging = granted.length === 0 && vanished.length > 0;
+  if (granted.length + waiting.length === 0 && !isChanging) return undefined;
   const sessionOf = (name: string): string | null => nodes.get(name)?.stat.ephemeralOwner ?? null;
   // Curator does not store the capacity; zkd writes it to its leases.
   const permits = leases.flatMap(({ data }) => (data && readPermits(data)) ?? []);
@@ -174,6 +193,7 @@ function buildCuratorSemaphore(
     topic: 'lock',
     capacity,
     queue,
+    isChanging,
     warnings,
   };
 }
@@ -184,12 +204,13 @@ function buildCuratorSemaphore(
  */
 function buildKazooSemaphore(
   { node, kazooQueue, nowMs }: Snapshot,
-  leases: readonly ContenderName[],
+  listed: readonly ContenderName[],
   nodes: NodesByName,
 ): FamilyQueue | undefined {
   const text = textOf(node.data) ?? '';
   if (!/^\d{1,9}$/.test(text)) return undefined;
   const capacity = Number(text);
+  const leases = listed.filter(({ name }) => nodes.has(name));
   const waiting = groupByFamily(kazooQueue.map(({ name }) => name)).groups.get('kazoo-lock') ?? [];
   const all = new Map([...nodes, ...indexByName(kazooQueue)]);
   const sessionOf = (name: string): string | null => all.get(name)?.stat.ephemeralOwner ?? null;
@@ -205,6 +226,7 @@ function buildKazooSemaphore(
     topic: 'lock',
     capacity,
     queue,
+    isChanging: leases.length === 0,
     warnings: warningsOf([...leases, ...waiting], queue),
   };
 }
@@ -247,7 +269,7 @@ export function pathWarnings(chosen: FamilyQueue, queues: readonly FamilyQueue[]
     .filter((group) => group !== chosen)
     .map(
       ({ recipe, queue }) =>
-        `The path also has contenders of another recipe (${queue.length} of ${recipe}): they and the contenders of ${chosen.recipe} ignore each other`,
+        `The path also has contenders of another recipe (${queue.length || 'some'} of ${recipe}): they and the contenders of ${chosen.recipe} ignore each other`,
     );
   const warnings = [...chosen.warnings, ...otherRecipeWarnings];
   // Hive nests the locks of tables and partitions in that of their database.
@@ -265,6 +287,15 @@ export interface PathState<State> {
   readonly others: readonly State[];
 }
 
+/** Adds a warning and the field `changing` if the holder of the queue is unknown. */
+function markIfChanging(
+  { isChanging }: FamilyQueue,
+  path: string,
+  warnings: readonly string[],
+): Pick<LockState, 'warnings' | 'changing'> {
+  return isChanging ? { warnings: [describeChanging(path), ...warnings], changing: true } : { warnings };
+}
+
 /** Returns the state of the lock in a snapshot, or undefined if the path has no contenders. */
 export function lockStateOf(snapshot: Snapshot): PathState<LockState<QueuedNode>> | undefined {
   const { queues, others } = readQueues(snapshot, 'lock');
@@ -277,11 +308,11 @@ export function lockStateOf(snapshot: Snapshot): PathState<LockState<QueuedNode>
       path: snapshot.path,
       recipe,
       kind,
-      held: holders.length > 0,
+      held: holders.length > 0 || group.isChanging,
       capacity,
       holders,
       waiters: queue.filter(({ position }) => position > 0),
-      warnings,
+      ...markIfChanging(group, snapshot.path, warnings),
     };
   };
   return {
@@ -295,14 +326,15 @@ export function electionStateOf(snapshot: Snapshot): PathState<ElectionState<Que
   const { queues, others } = readQueues(snapshot, 'election');
   const chosen = chooseQueue(queues, 'election');
   if (!chosen) return undefined;
-  const toState = ({ recipe, queue }: FamilyQueue, warnings: readonly string[]): ElectionState<QueuedNode> => {
+  const toState = (group: FamilyQueue, warnings: readonly string[]): ElectionState<QueuedNode> => {
+    const { recipe, queue } = group;
     const leader = queue.find(({ position }) => position === 0) ?? null;
     return {
       path: snapshot.path,
       recipe,
       leader,
       candidates: queue.filter((candidate) => candidate !== leader),
-      warnings,
+      ...markIfChanging(group, snapshot.path, warnings),
     };
   };
   return {

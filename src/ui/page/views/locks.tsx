@@ -68,9 +68,13 @@ const describeContenders = (contenders: readonly Contender[]): string =>
     .map(({ owner, data, session }) => [describeOwner(owner), owner.declared ? '' : data, session].join(' '))
     .join(' ');
 
-const holdersColumn = <Row,>(holdersOf: (row: Row) => readonly Contender[]): Column<Row> => ({
+const Unknown = () => <span class="faint">unknown</span>;
+
+const holdersColumn = <Row extends Pick<LockState, 'changing'>>(
+  holdersOf: (row: Row) => readonly Contender[],
+): Column<Row> => ({
   value: (row) => describeContenders(holdersOf(row)),
-  render: (row) => <Queue holds contenders={holdersOf(row)} />,
+  render: (row) => (row.changing ? <Unknown /> : <Queue holds contenders={holdersOf(row)} />),
 });
 
 /** Returns a column that sorts by the length of a queue. */
@@ -80,7 +84,7 @@ const queueColumn = <Row,>(
 ): Column<Row> => ({
   value: (row) => describeContenders(queueOf(row)),
   sortBy: (row) => queueOf(row).length,
-  render: (row) => (isUnknown(row) ? <span class="faint">unknown</span> : <Queue contenders={queueOf(row)} />),
+  render: (row) => (isUnknown(row) ? <Unknown /> : <Queue contenders={queueOf(row)} />),
 });
 
 const LockTable = ({ locks }: { readonly locks: readonly LockState[] }) => (

@@ -32,6 +32,7 @@ const snapshot = (
   children: nodesOf('/lock', children),
   semaphore: null,
   kazooQueue: [],
+  vanished: [],
   nowMs: START + 60_000,
   ...given,
 });
