@@ -19,6 +19,8 @@ import { pluralize } from '../../runtime/text/plural.js';
 /** Only the head of a long queue is shown. */
 const MAX_QUEUE_LINES = 50;
 const MAX_NAMES = 3;
+/** The headings of the columns that are padded. */
+const HEADINGS = ['#', 'MODE', 'CLIENT', 'AGE'];
 
 interface Line {
   readonly mark: string;
@@ -88,6 +90,7 @@ function quotedName(contender: Contender, isFirst: boolean): string {
 }
 
 function queueLines(lines: readonly Line[], style: Style): string[] {
+  if (lines.length === 0) return [];
   const rows = lines.slice(0, MAX_QUEUE_LINES).map(({ mark, contender }, index) => ({
     contender,
     cells: [
@@ -97,15 +100,20 @@ function queueLines(lines: readonly Line[], style: Style): string[] {
       formatAge(contender.ageMs),
     ],
   }));
-  const widths = [0, 1, 2, 3].map((column) => Math.max(...rows.map(({ cells }) => cells[column]?.length ?? 0)));
+  const widths = HEADINGS.map(({ length }, column) =>
+    Math.max(length, ...rows.map(({ cells }) => cells[column]?.length ?? 0)),
+  );
+  const pad = (cells: readonly string[]): string[] => cells.map((cell, column) => cell.padEnd(widths[column] ?? 0));
+  const headings = style.faint(`  ${pad(HEADINGS).join('  ')}  SESSION`);
   const text = rows.map(({ contender, cells }) => {
-    const [mark = '', ...otherCells] = cells.map((cell, column) => cell.padEnd(widths[column] ?? 0));
+    const [mark = '', ...otherCells] = pad(cells);
     const colouredMark = contender.position === 0 ? style.good(mark) : style.faint(mark);
     const details = [contender.session ?? 'no session', describeWait(contender, lines)].filter(Boolean).join(', ');
     return withJob(`  ${colouredMark}  ${otherCells.join('  ')}  ${style.faint(details)}`, contender.owner.declared);
   });
   const omittedCount = lines.length - rows.length;
-  return omittedCount > 0 ? [...text, style.faint(`  ... and ${omittedCount} more`)] : text;
+  const omitted = omittedCount > 0 ? [style.faint(`  ... and ${omittedCount} more`)] : [];
+  return [headings, ...text, ...omitted];
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Describes the owner of a session in a few words. */
+import { formatProcess } from '../../runtime/text/process-name.js';
 import type { Owner } from '../../servers/sessions/index.js';
 
 /** This cause is the same for all sessions, so a table would repeat it in every row. */
@@ -17,21 +18,13 @@ const CERTAINTY_NOTES = {
 export function describeOwner({ container, pod, certainty, address, declared, cause }: Owner): string {
   if (pod) return `pod ${pod.namespace}/${pod.name}`;
   const service = container?.service == null ? '' : ` [${container.service}]`;
-  const name = container ? `${container.name}${service}` : describeDeclaration(declared) || (address ?? '-');
+  const declaredName = declared && formatProcess(declared);
+  const name = container ? `${container.name}${service}` : declaredName || (address ?? '-');
   const state = container && container.state !== 'running' && container.state !== null ? ` (${container.state})` : '';
-  if (certainty === 'exact') return cause === null ? `${name}${state}` : `${name}${state}, ${cause}`;
+  if (certainty === 'exact') return `${name}${state}`;
   if (certainty === 'unknown' && cause === NO_ENGINE) return name;
   if (certainty === 'unknown') return [name, cause].filter((part) => part !== null && part !== '-').join(', ') || '-';
   // The note explains the gateway's address, which is not shown for a client that has named itself.
   if (certainty === 'gateway' && name !== address) return name;
   return `${name}${state} (${CERTAINTY_NOTES[certainty]})`;
-}
-
-/**
- * Describes the host and the process that an owner has declared. Returns an empty string if it has declared nothing.
- */
-function describeDeclaration(declared: Owner['declared']): string {
-  if (!declared) return '';
-  const pid = declared.pid === null ? null : `pid ${declared.pid}`;
-  return [declared.host, pid].filter((part) => part !== null).join(' ');
 }

@@ -32,8 +32,8 @@ Without PATH, it searches the whole tree and shows all locks.`;
   static override examples = [
     { description: 'Show who holds a lock', command: '<%= config.bin %> lock inspect /locks/migrate' },
     {
-      description: "Print the name of the holder's container",
-      command: "<%= config.bin %> lock inspect /locks/migrate --json | jq -r '.lock.holders[].owner.container.name'",
+      description: 'Print the name of the holder',
+      command: "<%= config.bin %> lock inspect /locks/migrate --json | jq -r '.lock.holders[].name'",
     },
     { description: 'Show all locks with their queues', command: '<%= config.bin %> lock inspect' },
     {

@@ -32,5 +32,7 @@ export interface ClientPods {
 export interface PodAtAddress {
   readonly namespace: string;
   readonly name: string;
+  /** The host name that its processes see, without a domain. */
+  readonly hostname: string;
   readonly startedAtMs: number;
 }

@@ -17,6 +17,7 @@ const FIELDS = [
   '.status.startTime',
   '.spec.hostNetwork',
   '.status.podIPs[*].ip',
+  '.spec.hostname',
 ];
 const OUTPUT = `--output=jsonpath={range .items[*]}${FIELDS.map((field) => `{${field}}`).join('{"\\t"}')}{"\\n"}{end}`;
 
@@ -73,11 +74,14 @@ export class ClientPodFinder {
 
 /** Returns the pod of a line by each of its addresses. A pod on the host's network has none of its own. */
 function parsePod(line: string): [string, PodAtAddress][] {
-  const [namespace = '', name = '', startTime = '', hostNetwork, addresses = ''] = line.split('\t');
+  const [namespace = '', name = '', startTime = '', hostNetwork, addresses = '', hostname] = line.split('\t');
   if (hostNetwork === 'true' || addresses === '') return [];
-  const pod = { namespace, name, startedAtMs: Date.parse(startTime) };
+  const pod = { namespace, name, hostname: hostname || toHostname(name), startedAtMs: Date.parse(startTime) };
   return addresses.split(' ').map((address) => [canonical(address), pod]);
 }
+
+/** Shortens a pod's name to a DNS label, as the kubelet does. */
+const toHostname = (name: string): string => name.slice(0, 63).replace(/[-.]+$/, '');
 
 /** Java writes an IPv6 address in full, and Kubernetes shortens it. */
 function canonical(address: string): string {

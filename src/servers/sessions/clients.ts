@@ -7,6 +7,8 @@ import type { OwnerContainer } from './owner.js';
 
 export interface ClientContainer extends OwnerContainer {
   readonly addresses: readonly string[];
+  /** The host name that its processes see; null if that was not requested. */
+  readonly hostname: string | null;
   /** When the container started, in milliseconds since 1970; null if that was not requested. */
   readonly startedAtMs: number | null;
   /** When the container stopped running; null while it runs. */
@@ -57,8 +59,8 @@ function toPodClients(kubernetes: ClientPods | Unavailable, warn: ClientSearch['
 }
 
 /**
- * Describes the listed containers. The start time is read only for containers that `isOfInterest` selects, because
- * it takes another request for each.
+ * Describes the listed containers. The host name and the times are read only for containers that `isOfInterest`
+ * selects, because that takes another request for each.
  */
 async function readClients(
   engine: Engine,
@@ -75,6 +77,7 @@ async function readClients(
       if (!details || !client) return;
       containers.set(id, {
         ...client,
+        hostname: details.hostname,
         startedAtMs: parseTime(details.startedAt),
         finishedAtMs: details.state === 'running' ? null : parseTime(details.finishedAt),
       });
@@ -94,6 +97,7 @@ function toClient({ id, name, image, state, labels, networks, networkMode }: Con
     state,
     service: SERVICE_LABELS.map((label) => labels[label]).find((value) => value !== undefined && value !== '') ?? null,
     addresses: networks.flatMap(({ address }) => address || []),
+    hostname: null,
     startedAtMs: null,
     finishedAtMs: null,
     networkOf: /^container:(.+)$/.exec(networkMode)?.[1] ?? null,

@@ -21,7 +21,11 @@ export function identifyOwner(
 ): Owner {
   const connection = session === null ? undefined : view.connections.get(session);
   const details = { address: connection?.address ?? null, member: connection?.member ?? null, declared };
-  if (connection) return { ...details, ...withDeclared(identifyConnection(connection, clients), declared, clients) };
+  if (connection) {
+    const proxy = declared && clients && findProxy(connection, declared, clients);
+    const observed = proxy ? unknownOwner(`it connects through ${proxy}`) : identifyConnection(connection, clients);
+    return { ...details, ...withDeclared(observed, declared, clients) };
+  }
   const unidentified = unknownOwner(explainMissingConnection(session, view));
   // If the session certainly has no connection, what the client wrote about itself may be out of date.
   if (view.isComplete) return { ...details, ...unidentified };
@@ -44,8 +48,7 @@ export function identifyConnection(
   if (!clients) return unknownOwner('no container engine was queried');
   const ip = hostOf(address);
   if (clients.kubernetes) return identifyPod(ip, establishedAtMs, clients.kubernetes);
-  const running = clients.containers.filter(({ state }) => state === 'running' || state === 'paused');
-  const container = running.find(({ addresses }) => addresses.includes(ip));
+  const container = clients.containers.filter(isRunning).find(({ addresses }) => addresses.includes(ip));
   if (!container) {
     if (isHostAddress(ip, clients.gateways))
       return {
@@ -63,9 +66,7 @@ export function identifyConnection(
   ) {
     return unknownOwner(`"${container.name}" has the address now, but was started after the connection was made`);
   }
-  const sharing = running.filter(
-    ({ networkOf }) => networkOf !== null && (networkOf === container.name || container.id.startsWith(networkOf)),
-  );
+  const sharing = listSharing(container, clients);
   if (sharing.length === 0) return { container: toOwner(container), pod: null, certainty: 'exact', cause: null };
   const names = sharing.map(({ name }) => `"${name}"`).join(', ');
   return {
@@ -74,6 +75,34 @@ export function identifyConnection(
     certainty: 'shared-namespace',
     cause: `or ${names}, in the same network namespace`,
   };
+}
+
+const isRunning = ({ state }: ClientContainer): boolean => state === 'running' || state === 'paused';
+
+/** Returns the running containers that use the network of this one. */
+const listSharing = ({ id, name }: OwnerContainer, { containers }: Clients): ClientContainer[] =>
+  containers
+    .filter(isRunning)
+    .filter(({ networkOf }) => networkOf !== null && (networkOf === name || id.startsWith(networkOf)));
+
+/** Names the container or pod that a connection comes from, if its client has declared that it runs elsewhere. */
+function findProxy(connection: MemberConnection, declared: DeclaredOwner, clients: Clients): string | undefined {
+  const { container, pod } = identifyConnection(connection, clients);
+  if (pod) {
+    const hostname = clients.kubernetes?.pods.get(hostOf(connection.address))?.hostname;
+    return isOtherHost(declared, hostname) ? `pod ${pod.namespace}/${pod.name}` : undefined;
+  }
+  if (!container) return undefined;
+  const hostname = clients.containers.find(({ id }) => id === container.id)?.hostname;
+  const isOtherContainer = [container, ...listSharing(container, clients)].every(({ id }) => id !== declared.container);
+  const isElsewhere = declared.container === null ? isOtherHost(declared, hostname) : isOtherContainer;
+  return isElsewhere ? `"${container.name}"` : undefined;
+}
+
+/** Returns whether both host names are known, and differ. The declared one may include the domain. */
+function isOtherHost({ host }: DeclaredOwner, hostname: string | null | undefined): boolean {
+  if (!host || !hostname) return false;
+  return host !== hostname && !host.startsWith(`${hostname}.`);
 }
 
 function identifyPod(ip: string, establishedAtMs: number | null, { pods, limitation }: ClientPods): Identification {
@@ -104,21 +133,14 @@ function explainMissingConnection(session: string | null, view: SessionsView): s
   return `disconnected, expires within ${remaining}`;
 }
 
-/**
- * Uses what the client wrote about itself if its connection does not identify a container. If the client's description
- * contradicts the connection, the connection wins.
- */
+/** Uses what the client wrote about itself if its connection does not identify its container or pod. */
 function withDeclared(
   observed: Identification,
   declared: DeclaredOwner | null,
   clients: Clients | undefined,
 ): Identification {
-  if (observed.pod) return observed;
+  if (observed.pod || observed.container) return observed;
   const id = declared?.container ?? null;
-  if (observed.container !== null) {
-    if (id === null || id === observed.container.id || observed.certainty === 'shared-namespace') return observed;
-    return { ...observed, cause: `the client reports a different container, ${id.slice(0, 12)}` };
-  }
   if (id === null)
     return observed.certainty === 'unknown' && declared ? { ...observed, certainty: 'declared' } : observed;
   const container = clients?.containers.find((candidate) => candidate.id === id);

@@ -5,7 +5,7 @@
  * - `exact`: the container or pod had the connection's address on its own network when the connection was made
  * - `shared-namespace`: the same, but other containers share that address
  * - `gateway`: the address belongs to the engine's host: the client is a process there, or uses a published port
- * - `declared`: the only evidence is the client's own information
+ * - `declared`: the only evidence is the client's own information, for example because it connects through a proxy
  * - `unknown`: none of these
  */
 export type Certainty = 'declared' | 'exact' | 'shared-namespace' | 'gateway' | 'unknown';
@@ -44,7 +44,7 @@ export interface Owner {
   /** The client's pod, which is searched only if the ZooKeeper is on Kubernetes. */
   readonly pod: OwnerPod | null;
   readonly certainty: Certainty;
-  /** A text that says why the owner is unknown, or which other owners are possible. */
+  /** A text that says why the owner is unknown, which other owners are possible, or which proxy it uses. */
   readonly cause: string | null;
   /** What the client wrote about itself. It is shown in addition to what zkd has observed. */
   readonly declared: DeclaredOwner | null;

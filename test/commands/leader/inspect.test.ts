@@ -16,7 +16,7 @@ useElectionClients();
 describe('leader inspect --output', () => {
   it.each([
     ['', 'worker-1'],
-    [DECLARED, 'worker-1'],
+    [DECLARED, 'ci'],
     ['__REVOKE__', 'worker-1'],
     ['node-a', 'node-a'],
   ])('name prints a leader with the data "%s" as %s', async (data, name) => {
@@ -53,6 +53,7 @@ describe('leader inspect', () => {
     const leading = await enqueue(first, PATH, 'latch-', 'id-1');
     const next = await enqueue(second, PATH, 'latch-', 'id-2');
     const contender = (node: string, { id }: ZooKeeperSession, name: string) => ({
+      name,
       node,
       mode: 'leader',
       session: id,
@@ -82,10 +83,11 @@ describe('leader inspect', () => {
   });
 
   it('prints the leader and the next candidates', async () => {
-    await enqueue(first, PATH, 'latch-', DECLARED);
+    await enqueue(first, PATH, 'latch-');
     await enqueue(second, PATH, 'latch-', 'id-2');
     expect(withoutAges((await world.run('leader:inspect', [PATH])).stdout))
       .toBe(`${PATH}  has a leader (recipe: curator-latch)
+  #  MODE       CLIENT           AGE  SESSION
   ●  leader     worker-1         AGE  ${first.id}
   1  candidate  worker-2 "id-2"  AGE  ${second.id}, waits for the holder
 `);

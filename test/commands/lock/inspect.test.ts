@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import type { FourLetterProbe, ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import type { LockState } from '../../../src/services/recipes/index.js';
+import { parseConnectString, type FourLetterProbe, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { openFakeSession } from '../../fakes/fake-session.js';
 import { clients, ownerIn, useLockClients, world } from '../../support/fixtures/lock-clients.js';
 import { enqueue, withoutAges } from '../../support/worlds/lock-world.js';
 
@@ -95,6 +97,7 @@ describe('lock inspect', () => {
         holders: [
           {
             ...contender,
+            name: 'worker-1',
             node: held,
             sequence: 0,
             session: one.id,
@@ -107,6 +110,7 @@ describe('lock inspect', () => {
         waiters: [
           {
             ...contender,
+            name: 'worker-2',
             node: waiting,
             sequence: 1,
             session: other.id,
@@ -135,6 +139,7 @@ describe('lock inspect', () => {
     const { stdout, stderr, exitCode } = await world.run('lock:inspect', ['/locks/job']);
     expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 });
     expect(withoutAges(stdout)).toBe(`/locks/job  held (recipe: curator-read-write)
+  #  MODE   CLIENT          AGE  SESSION
   ●  read   worker-1 [web]  AGE  ${one.id}
   ●  read   worker-2        AGE  ${other.id}
   1  write  worker-2        AGE  ${other.id}, waits for the holders
@@ -142,6 +147,18 @@ describe('lock inspect', () => {
   3  read   worker-2        AGE  ${other.id}, waits for 1
   4  write  worker-1 [web]  AGE  ${one.id}, waits for 2 to 3
 `);
+  });
+
+  it.each([
+    ['{"zkd":{"host":"vm","pid":3388}}', /^vm pid 3388$/],
+    ['worker 7', /^worker 7$/],
+    ['', /^127\.0\.0\.1:\d+$/],
+  ])('has the name of the report in JSON for a holder on the host with the data %j', async (data, expected) => {
+    const servers = parseConnectString(world.connect).servers;
+    await enqueue(await openFakeSession(world.znodes, { servers }, '127.0.0.1'), '/locks/job', 'lock-', data);
+    const { lock } = (await world.json('lock:inspect', ['/locks/job'])).document as { lock: LockState };
+    expect(lock.holders[0]?.name).toMatch(expected);
+    expect((await world.run('lock:inspect', ['/locks/job'])).stdout).toContain(lock.holders[0]?.name);
   });
 
   it('counts the leases of a semaphore', async () => {

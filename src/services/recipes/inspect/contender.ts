@@ -1,4 +1,5 @@
 /** The contenders, locks and elections that commands print. */
+import { formatProcess } from '../../../runtime/text/process-name.js';
 import type { DeclaredOwner, Owner } from '../../../servers/sessions/index.js';
 
 export const RECIPES = [
@@ -56,6 +57,8 @@ export interface QueuedNode {
 }
 
 export interface Contender extends QueuedNode {
+  /** Its name in reports: its pod or container, else its host and process, its own name, or its address. */
+  readonly name: string;
   readonly owner: Owner;
 }
 
@@ -63,11 +66,23 @@ export interface Contender extends QueuedNode {
  * Returns the name that a contender gives itself, such as `broker 3`, or null if it has none. Data that only repeats
  * the owner's address does not count as a name.
  */
-export function contenderName({ data, owner }: Contender): string | null {
+export function contenderName({ data, owner }: Pick<Contender, 'data' | 'owner'>): string | null {
   if (data === null || owner.declared !== null || owner.address?.startsWith(`${data}:`)) return null;
   // A long name may have a statement with brackets and line breaks, as those of Hive do. JSON is never a name.
   const pattern = isLongName(data) ? /^[^\s{[\p{Cc}][\P{Cc}\t\r\n]*$/u : /^[^\p{Cc}{[]+$/u;
   return pattern.test(data) ? data.replaceAll(/[\t\r\n]/g, ' ') : null;
+}
+
+/** Returns the name that reports show for a contender, without their notes. */
+export function chooseDisplayName({ data, session, node }: QueuedNode, owner: Owner): string {
+  const { pod, container, declared, address } = owner;
+  if (pod) return `pod ${pod.namespace}/${pod.name}`;
+  if (container) return container.name;
+  const declaredName = declared && formatProcess(declared);
+  if (declaredName) return declaredName;
+  const ownName = contenderName({ data, owner });
+  if (ownName !== null && ownName !== REVOKE_REQUEST) return shortenName(ownName);
+  return address ?? session ?? node;
 }
 
 const MAX_NAME_LENGTH = 60;
@@ -151,12 +166,12 @@ const SINGLE_ZNODE_RECIPES: readonly Recipe[] = [
 ];
 
 /** Whether the election may have standbys that have no znode, or that could not be read. */
-export const hasUnknownCandidates = ({ recipe, leader, changing = false }: ElectionState): boolean =>
-  changing || (SINGLE_ZNODE_RECIPES.includes(recipe) && leader?.sequence === null);
+export const hasUnknownCandidates = ({ recipe, leader, changing }: ElectionState): boolean =>
+  changing === true || (SINGLE_ZNODE_RECIPES.includes(recipe) && leader?.sequence === null);
 
 /** Whether the lock may have waiters although none was read. Those of Hive remove their znodes between attempts. */
-export const hasUnknownWaiters = ({ recipe, waiters, changing = false }: LockState): boolean =>
-  (changing || recipe === 'hive-lock') && waiters.length === 0;
+export const hasUnknownWaiters = ({ recipe, waiters, changing }: LockState): boolean =>
+  (changing === true || recipe === 'hive-lock') && waiters.length === 0;
 
 /** The data that a client writes to a holder's node to ask for the lock's release, as Curator's `Revoker` does. */
 export const REVOKE_REQUEST = '__REVOKE__';

@@ -10,6 +10,7 @@ import {
 import { compareSequence, parentPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import {
+  chooseDisplayName,
   describeMinimumHold,
   type Contender,
   type ElectionState,
@@ -39,7 +40,10 @@ export function readContenderOwners(lookup: LookupContext, contenders: readonly 
 
 export const withOwner =
   (ownerOf: OwnerOf) =>
-  (queued: QueuedNode): Contender => ({ ...queued, owner: ownerOf(queued.session, declarationOf(queued)) });
+  (queued: QueuedNode): Contender => {
+    const owner = ownerOf(queued.session, declarationOf(queued));
+    return { name: chooseDisplayName(queued, owner), ...queued, owner };
+  };
 
 export function addLockOwners(state: LockState<QueuedNode>, ownerOf: OwnerOf): LockState {
   const addOwner = withOwner(ownerOf);

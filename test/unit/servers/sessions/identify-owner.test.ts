@@ -18,6 +18,7 @@ const container: ClientContainer = {
   startedAtMs: CONNECTED_AT - 60_000,
   finishedAtMs: null,
   networkOf: null,
+  hostname: 'job-host',
 };
 const OWNER = { id: ID, name: 'job-1', image: 'job:1', service: 'job', state: 'running' };
 const clientsOf = (...containers: Partial<ClientContainer>[]): Clients => ({
@@ -134,11 +135,42 @@ describe("a client's own information", () => {
     expect(describeOwner(viewOf('172.18.0.1:1'), clientsOf({}), declared(null))).toMatch(/^gateway -/);
   });
 
-  it('never overrides what was observed', () => {
-    expect(describeOwner(viewOf('172.18.0.5:1'), clientsOf({}), declared(ID))).toBe('exact job-1');
-    expect(describeOwner(viewOf('172.18.0.5:1'), clientsOf({}), declared(OTHER))).toBe(
-      `exact job-1: the client reports a different container, ${'b'.repeat(12)}`,
-    );
+  const PROXY = 'it connects through "job-1"';
+  const other = { id: OTHER, name: 'other', addresses: [] };
+
+  it.each<[string, string, DeclaredOwner, Clients]>([
+    ['exact job-1', 'names the same container', declared(ID), clientsOf({})],
+    ['exact job-1', "has only that container's host name", { ...declared(null), host: 'job-host' }, clientsOf({})],
+    ['exact job-1', 'names nothing', { ...declared(null), host: null }, clientsOf({})],
+    ['exact job-1', 'has a host name that cannot be compared', declared(null), clientsOf({ hostname: null })],
+    [`declared -: ${PROXY}`, 'names another host', declared(null), clientsOf({})],
+    [`declared other: ${PROXY}`, 'names another container', declared(OTHER), clientsOf({}, other)],
+    [`declared -: ${PROXY}`, 'names a container of another engine', declared(OTHER), clientsOf({})],
+    [
+      'shared-namespace job-1: or "other", in the same network namespace',
+      'names a container with the same network',
+      declared(OTHER),
+      clientsOf({}, { ...other, networkOf: ID }),
+    ],
+    [
+      `declared -: ${PROXY}`,
+      'names another host than a proxy with a sidecar',
+      declared(null),
+      clientsOf({}, { ...other, networkOf: ID }),
+    ],
+  ])('and the container at its address give "%s" if it %s', (expected, _, declaration, clients) => {
+    expect(describeOwner(viewOf('172.18.0.5:1'), clients, declaration)).toBe(expected);
+  });
+
+  it.each([
+    ['web-1', 'web-1', 'exact'],
+    ['web-1.web.shop.svc.cluster.local', 'web-1', 'exact'],
+    ['laptop', undefined, 'declared'],
+  ])('with the host name %s leaves the pod %s, and the certainty %s', (host, name, certainty) => {
+    const pods = new Map([['10.0.0.5', { namespace: 'shop', name: 'web-1', hostname: 'web-1', startedAtMs: 0 }]]);
+    const clients = { ...clientsOf(), kubernetes: { pods, limitation: undefined } };
+    const owner = identifyOwner('0x1', { ...declared(OTHER), host }, viewOf('10.0.0.5:1'), clients);
+    expect([owner.pod?.name, owner.certainty]).toEqual([name, certainty]);
   });
 });
 

@@ -22,6 +22,7 @@ const container: ClientContainer = {
   startedAtMs: Date.parse('2026-01-01T11:00:00Z'),
   finishedAtMs: Date.parse('2026-01-01T12:30:00Z'),
   networkOf: null,
+  hostname: null,
 };
 const clientsOf = (...containers: Partial<ClientContainer>[]): Clients => ({
   containers: containers.map((overrides) => ({ ...container, ...overrides })),
