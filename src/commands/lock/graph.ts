@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { rootArgument } from '../../cli/flags/znode/znode.js';
-import { renderWaitGraph, sessionLabels } from '../../cli/render/wait-graph.js';
+import { renderDot, renderWaitGraph } from '../../cli/render/wait-graph.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadInspection, type GraphResult } from '../../services/recipes/index.js';
 
@@ -24,17 +24,13 @@ A deadlock can be a false alarm if a client shares one session among several thr
 
   async run(): Promise<GraphResult> {
     const { args, flags } = await this.parse(LockGraph);
-    const result = await this.withLookup(flags, async (lookup) =>
+    const report = await this.withLookup(flags, async (lookup) =>
       (await loadInspection()).reportGraph(lookup, args.path),
     );
-    if (this.output.isJson) return result;
-    if (flags.dot) {
-      this.output.print((await loadInspection()).toDot(result, sessionLabels(result)));
-      return result;
-    }
-    const lines = renderWaitGraph(result, this.output.style.stdout);
-    if (lines.length === 0) this.output.printInfo('No session is waiting for a lock');
-    else this.output.printReport(lines);
-    return result;
+    if (this.output.isJson) return report.graph;
+    if (flags.dot) this.output.print(renderDot(report));
+    else if (report.contended.length === 0) this.output.printInfo('No session is waiting for a lock');
+    else this.output.printReport(renderWaitGraph(report, this.output.style.stdout));
+    return report.graph;
   }
 }

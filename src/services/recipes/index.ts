@@ -23,7 +23,8 @@ export type { LockRequest } from './hold/take-lock.js';
 export { useLock } from './hold/use-lock.js';
 export { lockLostError } from './hold/lost-error.js';
 export { runAsLeader } from './hold/lead.js';
-export type { GraphResult } from './inspect/reports.js';
+export type { ContendedLock } from './inspect/graph.js';
+export type { GraphReport, GraphResult } from './inspect/reports.js';
 /** Loads the code that runs a leader's container. This also loads the client for the container engine. */
 export const loadContainerWork = () => import('./hold/container-work.js');
 export { runWithLock } from './hold/run-with-lock.js';

@@ -13,9 +13,9 @@ const MIN_SEARCH_INTERVAL_MS = 15_000;
 const SEARCH_INTERVAL_PER_NODE_MS = 10;
 
 async function readLocks(root: string, { openLookup }: FeedContext, onVisit?: () => void) {
-  const { reportLocks, buildWaitGraph } = await loadInspection();
+  const { reportLocks, findDeadlocks } = await loadInspection();
   const found = await reportLocks(await openLookup(), root, onVisit);
-  return { locks: found, deadlocks: buildWaitGraph(found).deadlocks };
+  return { locks: found, deadlocks: findDeadlocks(found) };
 }
 
 /**

@@ -56,6 +56,27 @@ describe('lock graph', () => {
     );
   });
 
+  it('prints one line for each session if many wait for many, and keeps each pair in JSON', async () => {
+    const sessions = await Promise.all([1, 2, 3, 4, 5, 6].map((number) => world.client(`c${number}`)));
+    for (const [index, session] of sessions.entries())
+      await enqueue(session, '/locks/free', index < 3 ? '__READ__' : '__WRIT__');
+    const names = sessions.map(({ id }, index) => `c${index + 1} ${id}`);
+    expect((await world.run('lock:graph', ['/locks/free'])).stdout.trimEnd().split('\n')).toEqual([
+      ...names.slice(0, 3).map((name) => `${name} holds /locks/free`),
+      ...names.slice(3).map((name) => `${name} waits for the 3 holders of /locks/free`),
+    ]);
+    expect((await world.run('lock:graph', ['/locks/free', '--dot'])).stdout.match(/->/g)).toHaveLength(6);
+    expect((await world.json('lock:graph', ['/locks/free'])).document['edges']).toHaveLength(9);
+  });
+
+  it('prints one line for each contender if many wait for znodes that belong to no session', async () => {
+    for (const number of [1, 2, 3]) world.znodes.put(`/locks/free/__READ__-00000000${number}`);
+    for (const session of clients()) await enqueue(session, '/locks/free', '__WRIT__');
+    const { stdout } = await world.run('lock:graph', ['/locks/free']);
+    expect(stdout.trimEnd().split('\n')).toHaveLength(5);
+    expect(stdout).toContain('/locks/free/__READ__-000000001, which belongs to no session, holds /locks/free');
+  });
+
   it('finds a deadlock, and draws it in red', async () => {
     const [one, other] = clients();
     await enqueue(one, '/locks/b');

@@ -1,5 +1,4 @@
 /** Builds the graph of sessions that wait for each other across locks, and finds deadlocks in it. Pure. */
-import { escapeLine } from '../../../runtime/text/encode-text.js';
 import type { LockState, QueuedNode } from './contender.js';
 
 export interface WaitEdge {
@@ -39,35 +38,56 @@ interface Dependency {
 
 type NameOf<Member> = (contender: Member) => string | null;
 
-/**
- * Builds the graph, in which every waiter waits for the holders of its lock. A session is in a deadlock if one of its
- * waits can never end. Waiting for itself is not a deadlock, because a session may have several threads.
- */
-export function buildWaitGraph<Member extends QueuedNode>(
+/** The names that the contenders of each session give themselves. */
+type NamesBySession = ReadonlyMap<string, readonly string[]>;
+
+/** A lock at which each of the waiting sessions waits for all holders. */
+export interface ContendedLock {
+  readonly lock: string;
+  readonly waiters: NamesBySession;
+  readonly holders: NamesBySession;
+  /** The full paths of the persistent znodes that hold the lock. */
+  readonly orphans: readonly string[];
+}
+
+/** Returns the locks at which a session waits for a holder. */
+export function listContendedLocks<Member extends QueuedNode>(
   locks: readonly LockState<Member>[],
   nameOf: NameOf<Member> = () => null,
+): ContendedLock[] {
+  return locks
+    .filter(({ holders, waiters }) => holders.length > 0 && waiters.some(({ session }) => session !== null))
+    .map(({ path, holders, waiters }) => ({
+      lock: path,
+      waiters: namesBySession(waiters, nameOf),
+      holders: namesBySession(holders, nameOf),
+      orphans: holders.filter(({ session }) => session === null).map(({ node }) => node),
+    }));
+}
+
+/** Builds the graph, in which every waiter waits for the holders of its lock. */
+export function buildWaitGraph<Member extends QueuedNode>(
+  locks: readonly LockState<Member>[],
+  nameOf?: NameOf<Member>,
 ): WaitGraph {
-  const orphanWaits = locks.flatMap(orphanWaitsOf);
+  const contended = listContendedLocks(locks, nameOf);
+  const orphanWaits = contended.flatMap(orphanWaitsOf);
   return {
-    edges: locks.flatMap((lock) => edgesOf(lock, nameOf)),
-    deadlocks: findDeadlocks(dependenciesOf(locks)),
+    edges: contended.flatMap(edgesOf),
+    deadlocks: findDeadlocks(locks),
     ...(orphanWaits.length > 0 && { orphanWaits }),
   };
 }
 
 /** Returns one edge for each pair of a waiting and a holding session. */
-function edgesOf<Member extends QueuedNode>(
-  { path, holders, waiters }: LockState<Member>,
-  nameOf: NameOf<Member>,
-): WaitEdge[] {
-  const holding = [...namesBySession(holders, nameOf)];
-  return [...namesBySession(waiters, nameOf)].flatMap(([waiter, waiterNames]) =>
-    holding.map(([holder, holderNames]) => ({
+function edgesOf({ lock, holders, waiters }: ContendedLock): WaitEdge[] {
+  return [...waiters].flatMap(([waiter, waiterNames]) =>
+    Array.from(holders, ([holder, holderNames]) => ({
       waiter,
       holder,
-      lock: path,
-      ...(waiterNames.size > 0 && { waiterNames: [...waiterNames] }),
-      ...(holderNames.size > 0 && { holderNames: [...holderNames] }),
+      lock,
+      ...(waiterNames.length > 0 && { waiterNames }),
+      ...(holderNames.length > 0 && { holderNames }),
     })),
   );
 }
@@ -75,7 +95,7 @@ function edgesOf<Member extends QueuedNode>(
 function namesBySession<Member extends QueuedNode>(
   contenders: readonly Member[],
   nameOf: NameOf<Member>,
-): Map<string, Set<string>> {
+): NamesBySession {
   const sessions = new Map<string, Set<string>>();
   for (const contender of contenders) {
     if (contender.session === null) continue;
@@ -84,14 +104,11 @@ function namesBySession<Member extends QueuedNode>(
     if (name !== null) names.add(name);
     sessions.set(contender.session, names);
   }
-  return sessions;
+  return new Map(Array.from(sessions, ([session, names]) => [session, [...names]]));
 }
 
-function orphanWaitsOf({ path, holders, waiters }: LockState<QueuedNode>): OrphanWait[] {
-  const orphans = holders.filter(({ session }) => session === null);
-  const waiting = new Set(waiters.flatMap(({ session }) => session ?? []));
-  return [...waiting].flatMap((waiter) => orphans.map(({ node }) => ({ waiter, node, lock: path })));
-}
+const orphanWaitsOf = ({ lock, waiters, orphans }: ContendedLock): OrphanWait[] =>
+  [...waiters.keys()].flatMap((waiter) => orphans.map((node) => ({ waiter, node, lock })));
 
 /** Returns the waits of each session for other sessions. */
 function dependenciesOf(locks: readonly LockState<QueuedNode>[]): Map<string, Dependency[]> {
@@ -114,9 +131,10 @@ function dependenciesOf(locks: readonly LockState<QueuedNode>[]): Map<string, De
 
 /**
  * Finds the deadlocks. It repeatedly removes every session whose waits can all end. The remaining sessions are stuck,
- * and the cycles among them are deadlocks.
+ * and the cycles among them are deadlocks. Waiting for itself is not one, because a session may have several threads.
  */
-function findDeadlocks(dependencies: ReadonlyMap<string, readonly Dependency[]>): string[][] {
+export function findDeadlocks(locks: readonly LockState<QueuedNode>[]): string[][] {
+  const dependencies = dependenciesOf(locks);
   const stuck = new Set(dependencies.keys());
   const canEnd = ({ sessionIds, isAny }: Dependency): boolean =>
     isAny
@@ -183,32 +201,4 @@ function findCycles(nodes: readonly string[], next: (node: string) => readonly s
 interface Visit {
   readonly node: string;
   readonly unvisited: string[];
-}
-
-/** Returns each session that waits or is waited for. */
-export function sessionsOf({ edges, orphanWaits = [] }: Omit<WaitGraph, 'deadlocks'>): string[] {
-  const connected = edges.flatMap(({ waiter, holder }) => [waiter, holder]);
-  return [...new Set([...connected, ...orphanWaits.map(({ waiter }) => waiter)])];
-}
-
-/** Quotes any text as one Graphviz string. */
-const quote = (text: string): string => `"${escapeLine(text).replace(/[\\"]/g, '\\$&')}"`;
-
-/** Returns the graph as the lines of a Graphviz file. `label` returns the display name of a session. */
-export function toDot({ edges, deadlocks, orphanWaits = [] }: WaitGraph, label: (session: string) => string): string[] {
-  const deadlocked = new Set(deadlocks.flat());
-  const sessions = sessionsOf({ edges, orphanWaits }).sort();
-  return [
-    'digraph locks {',
-    ...sessions.map(
-      (session) =>
-        `  ${quote(session)} [label=${quote(label(session))}${deadlocked.has(session) ? ', color=red' : ''}];`,
-    ),
-    ...edges.map(({ waiter, holder, lock }) => {
-      const isRed = waiter !== holder && deadlocked.has(waiter) && deadlocked.has(holder);
-      return `  ${quote(waiter)} -> ${quote(holder)} [label=${quote(lock)}${isRed ? ', color=red' : ''}];`;
-    }),
-    ...orphanWaits.map(({ waiter, node, lock }) => `  ${quote(waiter)} -> ${quote(node)} [label=${quote(lock)}];`),
-    '}',
-  ];
 }

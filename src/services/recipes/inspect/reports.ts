@@ -3,7 +3,7 @@ import { checkServers, type LookupContext, type Owner } from '../../../servers/s
 import type { SessionSource } from '../../../zookeeper/index.js';
 import { contenderName, describeChanging, type Contender, type QueuedNode } from './contender.js';
 import { findElections, findLocks } from './find-locks.js';
-import { buildWaitGraph, sessionsOf, type WaitGraph } from './graph.js';
+import { buildWaitGraph, listContendedLocks, type ContendedLock, type WaitGraph } from './graph.js';
 import { readHolders } from './holders.js';
 import {
   inspectElection,
@@ -21,6 +21,12 @@ import { hasReason, ZkdError } from '../../../errors.js';
 export interface GraphResult extends WaitGraph {
   /** The owner of each session. */
   readonly owners: Readonly<Record<string, Owner>>;
+}
+
+export interface GraphReport {
+  readonly graph: GraphResult;
+  /** The same waits by lock. Unlike the edges, they grow only with the number of contenders. */
+  readonly contended: readonly ContendedLock[];
 }
 
 async function lookUpOwners(lookup: LookupContext, nodes: readonly (QueuedNode | null)[]): Promise<OwnerOf> {
@@ -62,15 +68,15 @@ export async function reportLock(lookup: LookupContext, path: string, { allowsMi
   };
 }
 
-export async function reportGraph(lookup: LookupContext, root: string): Promise<GraphResult> {
+export async function reportGraph(lookup: LookupContext, root: string): Promise<GraphReport> {
   const locks = await reportLocks(lookup, root);
   for (const { path, changing } of locks) if (changing) lookup.warn(describeChanging(path));
-  const graph = buildWaitGraph(locks, contenderName);
-  const graphSessions = new Set(sessionsOf(graph));
+  const contended = listContendedLocks(locks, contenderName);
+  const graphSessions = new Set(contended.flatMap(({ holders, waiters }) => [...holders.keys(), ...waiters.keys()]));
   const owners: Record<string, Owner> = {};
   for (const { session, owner } of locks.flatMap(({ holders, waiters }) => [...holders, ...waiters]))
     if (session !== null && graphSessions.has(session)) owners[session] = owner;
-  return { ...graph, owners };
+  return { graph: { ...buildWaitGraph(locks, contenderName), owners }, contended };
 }
 
 export async function reportElections(lookup: LookupContext, root: string, onVisit?: () => void) {

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { renderDot } from '../../../../src/cli/render/wait-graph.js';
 import type { LockKind, LockState, QueuedNode } from '../../../../src/services/recipes/inspect/contender.js';
-import { buildWaitGraph, toDot } from '../../../../src/services/recipes/inspect/graph.js';
+import { buildWaitGraph, listContendedLocks } from '../../../../src/services/recipes/inspect/graph.js';
 
 /** Builds a lock from one-letter session names. Each waiter waits for the one before it. */
 function lock(path: string, holding: string, waiting: string, kind: LockKind = 'mutex'): LockState<QueuedNode> {
@@ -130,13 +131,14 @@ describe('deadlock detection', () => {
 
 describe('the Graphviz output', () => {
   it('has the labels, marks deadlocks in red, and escapes special characters', () => {
-    const graph = buildWaitGraph([lock('/"x"', 'a', 'b'), lock('/y', 'b', 'ac')]);
-    expect(toDot(graph, (session) => `${session}\\\n`)).toEqual([
+    const locks = [lock('/"x"\\\n', 'a', 'b'), lock('/y', 'b', 'ac')];
+    const graph = { ...buildWaitGraph(locks), owners: {} };
+    expect(renderDot({ graph, contended: listContendedLocks(locks) })).toEqual([
       'digraph locks {',
-      String.raw`  "a" [label="a\\\\u000a", color=red];`,
-      String.raw`  "b" [label="b\\\\u000a", color=red];`,
-      String.raw`  "c" [label="c\\\\u000a"];`,
-      String.raw`  "b" -> "a" [label="/\"x\"", color=red];`,
+      '  "a" [label="a", color=red];',
+      '  "b" [label="b", color=red];',
+      '  "c" [label="c"];',
+      String.raw`  "b" -> "a" [label="/\"x\"\\\\u000a", color=red];`,
       '  "a" -> "b" [label="/y", color=red];',
       '  "c" -> "b" [label="/y"];',
       '}',
