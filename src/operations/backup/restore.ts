@@ -28,7 +28,13 @@ import {
   resolveOrigin,
   restoreIdOf,
 } from './resume-restore.js';
-import { checkCurrentDataBackup, backUpCurrentData, saveSource, type SaveOptions } from './safety-backup.js';
+import {
+  checkCurrentDataBackup,
+  backUpCurrentData,
+  saveSource,
+  type SafetyBackup,
+  type SaveOptions,
+} from './safety-backup.js';
 import { removeUnusedSource } from './save-source.js';
 import { listApplicationWarnings } from './application-warnings.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
@@ -37,6 +43,9 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { step, warnOnce } from '../../runtime/step-observer.js';
 import type { ActionContext } from '../../action-context.js';
 import { formatCount } from '../../runtime/text/plural.js';
+
+export const TOKENS_CAN_GO_BACK =
+  'Without the previous data, the last epoch is unknown, so fencing tokens can go back. Reset the services that check them';
 
 /**
  * Restores a backup. Rejects with `usage` if the backup is damaged, with `conflict` if the ensemble exists, and with
@@ -110,6 +119,7 @@ async function executeRestore(
       // Members that an interrupted restore has left stopped cannot be checked, and only a real run starts them.
       if (target.exists && !target.earlier?.stopped && !earlier?.isFilled)
         await checkCurrentDataBackup(name, saveOptions(request, target), context);
+      if (!target.exists && !target.earlier?.saved) context.observer.warn(TOKENS_CAN_GO_BACK);
       return { cluster: null, changed: true, plan: steps, outages: [], tookMs: 0, backup, saved: null, dryRun };
     },
     apply: () => applyRestore(request, plan, target, context),
@@ -206,7 +216,8 @@ async function applyRestore(
   const saved = safetyBackup?.file ?? earlier?.saved ?? null;
 
   // A rescue or another restore may have raised the epoch since the backup.
-  const currentEpoch = safetyBackup ? epochOf(BigInt(safetyBackup.zxid)) : await readLastEpoch(request, context);
+  const currentEpoch = await findCurrentEpoch(request, safetyBackup, context);
+  if (!earlier?.saved && !hasPreviousData(plan, target, currentEpoch)) context.observer.warn(TOKENS_CAN_GO_BACK);
   const epoch = Math.max(epochAfterData(plan), epochAfter(currentEpoch, 0), earlier?.epoch ?? 0);
   const restoreLog = createRestoreLog(epoch, state.sessions, Date.now());
   const write = async (containerIds: readonly string[]): Promise<void> => {
@@ -224,6 +235,22 @@ async function applyRestore(
   };
   const result = await restoreEnsemble(up, target, replacement, context);
   return { ...result, backup, saved, epoch };
+}
+
+/** Returns the highest epoch of the data that is replaced, or 0 if there is none. */
+async function findCurrentEpoch(
+  request: NamedRequest,
+  safetyBackup: SafetyBackup | null,
+  context: ActionContext,
+): Promise<number> {
+  const savedEpoch = epochOf(BigInt(safetyBackup?.zxid ?? 0));
+  return safetyBackup?.isUndisputed ? savedEpoch : Math.max(savedEpoch, await readLastEpoch(request, context));
+}
+
+/** Returns whether the replaced data can be a later state of the restored data, and so shows its last epoch. */
+function hasPreviousData({ backup, state }: WritePlan, target: RestoreTarget, currentEpoch: number): boolean {
+  const isRecreated = backup.ensembleId !== undefined && backup.ensembleId !== target.ensemble;
+  return !isRecreated && currentEpoch > 0 && currentEpoch >= epochOf(state.zxid);
 }
 
 /** Returns an epoch that is higher than any that elections can have given the data's original ensemble. */

@@ -26,6 +26,8 @@ const safetyBackupPath = (folder: string, name: string): string =>
 export interface SafetyBackup {
   readonly file: string;
   readonly zxid: string;
+  /** Whether all voters agree with this data. Otherwise, the files of a member may show a later epoch. */
+  readonly isUndisputed: boolean;
   /** Writes the file again after writes have stopped, so that it has every acknowledged write. */
   readonly finalCopy: FinalCopy;
 }
@@ -58,7 +60,8 @@ export async function backUpCurrentData(
         context.observer.warn(`${file} may be missing the writes after ${manifest.zxid}`);
       },
     };
-    return { file, zxid: manifest.zxid, finalCopy };
+    const isUndisputed = members.length >= members[0].record.settings.size && !finalCopy.followsLoss;
+    return { file, zxid: manifest.zxid, isUndisputed, finalCopy };
   } catch (error) {
     throwUnlessLossAccepted(error, { ...options, name, file }, context);
     return null;

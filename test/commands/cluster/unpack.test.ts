@@ -82,6 +82,16 @@ describe('unpacking a backup', () => {
     expect(stdout).toContain('loss: any writes after that point');
   });
 
+  it.each<[boolean, string, Record<string, Files>]>([
+    [true, 'are not passed', {}],
+    [true, 'are empty', { emptied: {} }],
+    [true, 'have started over', { young: withWrites(1) }],
+    [false, 'have later writes', { emptied: {}, old: { 'log.900000005': logOf(0x9_0000_0005n, 2) } }],
+  ])('warns about fencing tokens (%s) if the replaced servers %s', async (warns, _, servers) => {
+    const { stderr } = await unpack(SAMPLE_BACKUP, ...(await copies(servers, '--replaces')));
+    expect(stderr.includes('fencing tokens can go back')).toBe(warns);
+  });
+
   it('explains what a killed run has left', async () => {
     await mkdir(at('out/version-2.partial'), { recursive: true });
     expect(JSON.stringify((await unpack(SAMPLE_BACKUP)).document)).toContain('incomplete data');

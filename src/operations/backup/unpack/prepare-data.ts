@@ -25,7 +25,7 @@ import {
 } from '../../data/index.js';
 import { warnAboutBackup } from '../plan-restore.js';
 import { DataRequirements, requireSettings } from '../required-settings.js';
-import { lastEpochIn } from '../restore.js';
+import { lastEpochIn, TOKENS_CAN_GO_BACK } from '../restore.js';
 import { listUnpackWarnings } from './application-warnings.js';
 import {
   checkChoice,
@@ -79,7 +79,7 @@ interface ComparedCopy {
 export interface PreparedData {
   readonly state: LoadedState<DataRequirements>;
   readonly summary: DataSummary;
-  /** The warnings about applications. */
+  /** The warnings about applications and fencing tokens. */
   readonly warnings: readonly Suggestion[];
 }
 
@@ -122,7 +122,15 @@ export async function prepareData(request: PreparationRequest, context: SourceCo
     requiredSettings: required.map(({ key, value }) => `${key}=${value}`),
   };
   const warnings = await listUnpackWarnings({ stock, copies, prepared: state.visitor.census }, context.signal);
-  return { state, summary, warnings };
+  const isRestore = 'file' in from || replaced.length > 0;
+  const tokenWarnings = isRestore && !hasPreviousData(selected, state) ? [TOKENS_CAN_GO_BACK] : [];
+  return { state, summary, warnings: [...warnings, ...tokenWarnings] };
+}
+
+/** Returns whether a replaced server has got as far as the restored data. An emptied one does not know the epoch. */
+function hasPreviousData({ copies, candidates }: SelectedData, { zxid }: LoadedState): boolean {
+  const replaced = copies.filter((copy) => !candidates.includes(copy));
+  return replaced.some(({ inventory }) => maxZxid(zxidsOf(inventory)) >= zxid);
 }
 
 async function compare(

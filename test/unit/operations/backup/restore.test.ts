@@ -128,6 +128,33 @@ describe('a restore', () => {
     expect(BigInt(`0x${logs.at(-1)?.split('log.')[1] ?? ''}`) >> 32n).toBeGreaterThan(900_000_000n);
   });
 
+  it('starts above the epoch of a stopped member, although the others can be backed up', async () => {
+    const world = await createBackupWorld();
+    world.put('zkd-zk-1', '/data/version-2/acceptedEpoch', '900000000');
+    await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
+    const { epoch, saved } = await world.restore({ file, replace: true });
+    expect(saved).not.toBeNull();
+    expect(epoch).toBeGreaterThan(900_000_000);
+  });
+
+  it.each([false, true])('warns about fencing tokens if the volumes are lost (dry run: %s)', async (dryRun) => {
+    const world = await createBackupWorld();
+    await world.down({ name: 'zk', volumes: true });
+    await world.restore({ file, dryRun });
+    expect(world.progressLines.filter((line) => line.includes('fencing tokens can go back'))).toHaveLength(1);
+  });
+
+  it('warns about fencing tokens only if the replaced ensemble is not the one of the backup', async () => {
+    const world = await createBackupWorld();
+    const own = inFolder('own.tar.gz');
+    await world.backUp(own);
+    await world.restore({ file: own, replace: true });
+    expect(world.progressLines.join()).not.toContain('fencing');
+    const recreated = await createBackupWorld();
+    await recreated.restore({ file: own, replace: true });
+    expect(recreated.progressLines.join()).toContain('fencing');
+  });
+
   it('uses the settings of the backup, except those about where the original ensemble ran', async () => {
     const world = await createBackupWorld();
     const given: object[] = [];
