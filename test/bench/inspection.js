@@ -71,7 +71,7 @@ export function inspectionBenches({ ensemble, zkd, zkdScript, rounds, image }) {
         await compare({
           ...common,
           name: `zkd lock inspect --connect, at ${ROUND_TRIP_MS} ms`,
-          goal: 1.8,
+          goal: 1.4,
           measureBaseline: () => kazoo.children(distant, LOCK),
           measureSubject: () => inspectLock(['--connect', distant]),
         }),

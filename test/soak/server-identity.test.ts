@@ -1,10 +1,8 @@
 /** Tests addresses that do not correspond to exactly one server, such as aliases and balancers, with real servers. */
-import { once } from 'node:events';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { connect, createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { checkExternalServers } from '../../src/servers/health/external/external-status.js';
 import { Connection } from '../../src/servers/connection/index.js';
 import { queryServer, openSession } from '../../src/zookeeper/index.js';
@@ -14,6 +12,7 @@ import {
   runPlainServers,
   type PlainServers,
 } from '../support/scenarios/plain-servers.js';
+import { balance } from '../support/round-robin.js';
 import { docker, IMAGE, succeed, up, useEnsembles, type StatusDocument } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
@@ -29,20 +28,6 @@ beforeAll(async () => {
   first = await runPlainServers(ensembles, 2, ...SMALL, ...readOnly, '--publish', '127.0.0.1::8080');
   second = await runPlainServers(ensembles, 2, ...SMALL, '--env', 'ZOO_CFG_EXTRA=localSessionsEnabled=true');
 }, 300_000);
-
-/** Forwards each connection to the next of the targets, and returns its own address. */
-async function balance(targets: readonly string[], host = '127.0.0.1', port = 0): Promise<string> {
-  let turn = 0;
-  const balancer = createServer((client) => {
-    const target = targets[turn++ % targets.length] ?? '';
-    const server = connect(Number(target.split(':')[1]), '127.0.0.1');
-    client.on('error', () => server.destroy()).pipe(server);
-    server.on('error', () => client.destroy()).pipe(client);
-  });
-  await once(balancer.listen(port, host), 'listening');
-  onTestFinished(() => void balancer.close());
-  return `${host}:${(balancer.address() as AddressInfo).port}`;
-}
 
 async function statusOf(...addresses: readonly (string | undefined)[]): Promise<StatusDocument> {
   const { stdout } = await zkd(['cluster', 'status', '--connect', addresses.join(), '--json']);

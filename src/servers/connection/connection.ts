@@ -22,7 +22,7 @@ import {
   type Address,
 } from '../../zookeeper/index.js';
 import type { AccessOptions, Platform } from '../access/index.js';
-import type { DistinctServer } from './find-servers.js';
+import type { DistinctServer, ProbedAddresses } from './find-servers.js';
 import { SilentServers } from './silent-servers.js';
 import { withTlsDiagnosis } from './tls-mismatch.js';
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
@@ -138,10 +138,16 @@ export class Connection {
 
   /** Resolves every address of each name, and returns the distinct servers behind them. Opens no session. */
   async findServers(signal?: AbortSignal): Promise<DistinctServer[]> {
-    const { findServers } = await import('./find-servers.js');
+    const { verify } = await this.probeAddresses(signal);
+    return verify();
+  }
+
+  /** Starts like `findServers`, but queries each address only once until the result is verified. */
+  async probeAddresses(signal?: AbortSignal): Promise<ProbedAddresses> {
+    const { probeAddresses } = await import('./find-servers.js');
     const { tunnel, directServers = [] } = this.#access;
     const directNames = directServers.map(formatServer);
-    return findServers(this.addresses, {
+    return probeAddresses(this.addresses, {
       probe: this.probe,
       resolveHost: this.#resolveHost,
       isDirect: (address) => tunnel?.leadsTo !== undefined || directNames.includes(formatServer(address)),

@@ -44,6 +44,8 @@ interface Endpoint {
   readonly samples: readonly StatusSample[];
 }
 
+type Comparison = (a: Endpoint, b: Endpoint) => Promise<boolean>;
+
 /** The timeout of the first probe. It is short, because the caller probes an unresponsive server once more. */
 const SHORT_PROBE_TIMEOUT_MS = 1000;
 const PROBE_TIMEOUT_MS = 2000;
@@ -71,15 +73,41 @@ const MIN_BALANCER_SWITCHES = 3;
 /** How many times two addresses are probed alternately before they count as one server. */
 const COMPARISON_ROUNDS = 3;
 
-/** Returns the servers in the order of the connection string, including those that do not respond. */
-export async function findServers(addresses: readonly Address[], search: ServerSearch): Promise<DistinctServer[]> {
+/** The servers behind some addresses, in their order and including those that do not respond. */
+export interface ProbedAddresses {
+  /** The servers by the first response of each address. Balancers and second addresses may still be among them. */
+  readonly servers: DistinctServer[];
+  /** Returns the distinct servers. The first call takes the samples that reveal balancers and second addresses. */
+  readonly verify: () => Promise<DistinctServer[]>;
+}
+
+/** Queries each address once. */
+export async function probeAddresses(addresses: readonly Address[], search: ServerSearch): Promise<ProbedAddresses> {
   const endpoints = await Promise.all(addresses.map((configured) => probeEndpoints(configured, search)));
+  let verification: Promise<DistinctServer[]> | undefined;
+  return {
+    servers: await listServers(endpoints, async () => false),
+    verify() {
+      verification ??= verifyServers(endpoints, search);
+      return verification;
+    },
+  };
+}
+
+async function verifyServers(probed: readonly Endpoint[][], search: ServerSearch): Promise<DistinctServer[]> {
+  const sampled = await Promise.all(probed.map((siblings) => sampleEndpoints(siblings, search)));
+  return listServers(sampled, (a, b) => isSameServer(a, b, search));
+}
+
+/** Describes the endpoints of each entry of the connection string, and leaves out those that repeat an earlier one. */
+async function listServers(entries: readonly Endpoint[][], isSame: Comparison): Promise<DistinctServer[]> {
+  const endpoints = entries.flatMap(selectEndpoints);
   const distinct: Endpoint[] = [];
-  for (const endpoint of endpoints.flat()) {
-    if (!(await isKnown(endpoint, distinct, search))) distinct.push(endpoint);
+  for (const endpoint of endpoints) {
+    if (!(await isKnown(endpoint, distinct, isSame))) distinct.push(endpoint);
   }
   return distinct.map((endpoint) => {
-    const siblings = endpoints.flat().filter(({ configured }) => configured === endpoint.configured);
+    const siblings = endpoints.filter(({ configured }) => configured === endpoint.configured);
     const isOnlyServer = distinct.filter(({ configured }) => configured === endpoint.configured).length === 1;
     const isFirstChoice = siblings[0] === endpoint;
     return {
@@ -97,30 +125,41 @@ const hasResponded = ({ samples }: Endpoint): boolean => samples.some((sample) =
 const isBalanced = ({ samples }: Endpoint): boolean => countSwitches(samples) >= MIN_BALANCER_SWITCHES;
 const hasCounter = ({ samples }: Endpoint): boolean => samples.some((sample) => counterOf(sample) !== undefined);
 
+/** Takes the first sample from each IP address of an entry of the connection string. */
 async function probeEndpoints(configured: Address, search: ServerSearch): Promise<Endpoint[]> {
-  if (search.isDirect?.(configured)) {
-    const sample = await takeSample(configured, SHORT_PROBE_TIMEOUT_MS, search);
-    return [{ configured, address: configured, socket: formatServer(configured), samples: [sample] }];
-  }
-  const resolved = isIP(configured.host) ? [] : await search.resolveHost(configured.host);
+  const needsResolving = !isIP(configured.host) && !search.isDirect?.(configured);
+  const resolved = needsResolving ? await search.resolveHost(configured.host) : [];
   // DNS servers rotate their results, so they are sorted.
   const ips = [...new Set(resolved)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
   const addresses = ips.length > 1 ? ips.map((host) => ({ ...configured, host, name: configured.host })) : [configured];
-  const started = await Promise.all(
-    addresses.map(async (address) => ({ address, first: await takeSample(address, SHORT_PROBE_TIMEOUT_MS, search) })),
+  return Promise.all(
+    addresses.map(async (address, index) => {
+      const socket = formatServer({ host: ips[index] ?? configured.host, port: configured.port });
+      return { configured, address, socket, samples: [await takeSample(address, SHORT_PROBE_TIMEOUT_MS, search)] };
+    }),
   );
-  // The addresses are sampled one after the other. At a round-robin balancer, concurrent series of samples could
-  // alternate, so that each series would always reach the same server.
-  const endpoints: Endpoint[] = [];
-  for (const { address, first } of started) {
-    const socket = formatServer({ host: ips[endpoints.length] ?? configured.host, port: configured.port });
-    endpoints.push({ configured, address, socket, samples: await takeSeries(address, first, search) });
+}
+
+/**
+ * Adds a series of samples to the IP addresses of one entry, one after the other. At a round-robin balancer, concurrent
+ * series could alternate, so that each series would always reach the same server.
+ */
+async function sampleEndpoints(siblings: readonly Endpoint[], search: ServerSearch): Promise<Endpoint[]> {
+  const sampled: Endpoint[] = [];
+  for (const endpoint of siblings) {
+    const samples = search.isDirect?.(endpoint.configured) ? endpoint.samples : await takeSeries(endpoint, search);
+    sampled.push({ ...endpoint, samples });
   }
+  return sampled;
+}
+
+/** Returns the IP addresses of one entry that may be servers of their own. */
+function selectEndpoints(endpoints: readonly Endpoint[]): Endpoint[] {
   const preferredEndpoints = preferOneAddressFamily(endpoints);
   // Without any response, it is unknown which address the server uses.
   const isUnresolved = preferredEndpoints.length === 1 && !preferredEndpoints.some(hasResponded);
   return isUnresolved
-    ? preferredEndpoints.map((endpoint) => ({ ...endpoint, address: configured }))
+    ? preferredEndpoints.map((endpoint) => ({ ...endpoint, address: endpoint.configured }))
     : preferredEndpoints;
 }
 
@@ -139,9 +178,9 @@ function preferOneAddressFamily(endpoints: readonly Endpoint[]): Endpoint[] {
 }
 
 /** Takes samples from an address, over one connection at a time. It stops early if nothing responds. */
-async function takeSeries(address: Address, first: StatusSample, search: ServerSearch): Promise<StatusSample[]> {
+async function takeSeries({ address, samples: earlier }: Endpoint, search: ServerSearch): Promise<StatusSample[]> {
   const startedAt = performance.now();
-  const samples = [first];
+  const samples = [...earlier];
   const hasEnoughSamples = (): boolean => {
     const failure = samples.at(-1)?.failure;
     if (failure === 'silent') return hasWaitedEnough(samples);
@@ -180,9 +219,9 @@ async function takeSample(address: Address, timeoutMs: number, { probe, signal }
   }
 }
 
-async function isKnown(endpoint: Endpoint, known: readonly Endpoint[], search: ServerSearch): Promise<boolean> {
+async function isKnown(endpoint: Endpoint, known: readonly Endpoint[], isSame: Comparison): Promise<boolean> {
   for (const other of known) {
-    if (other.socket === endpoint.socket || (await isSameServer(other, endpoint, search))) return true;
+    if (other.socket === endpoint.socket || (await isSame(other, endpoint))) return true;
   }
   return false;
 }

@@ -1,6 +1,6 @@
 /** Connects to ZooKeeper: servers, credentials and TLS. Commands and other modules import only from this file. */
 export { Connection, type Access } from './connection.js';
-export type { DistinctServer } from './find-servers.js';
+export type { DistinctServer, ProbedAddresses } from './find-servers.js';
 export { countServerZnodes } from './count-znodes.js';
 export { describeBalancer, PASS_EACH_SERVER } from './balancer-advice.js';
 export { checkPasswords, passwordsIn, type Denial } from './check-passwords.js';

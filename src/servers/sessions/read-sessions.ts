@@ -35,6 +35,8 @@ export interface SessionsView {
   readonly failures: readonly { readonly server: string; readonly cause: string; readonly isRejected?: true }[];
   /** The addresses that reach a different server with each connection. */
   readonly balancers?: readonly string[];
+  /** Whether two addresses have responded as the same member. */
+  readonly hasRepeatedMember?: true;
   /** Whether a member has listed all sessions of the ensemble. */
   readonly hasAllSessions?: true;
   /** Whether every member was queried and has listed its connections. */
@@ -137,6 +139,7 @@ export async function readSessions(
     ...(responses.some(({ cons, dump }) => [cons, dump].some(isRejectedByKeeper)) && { isKeeper: true }),
     failures,
     ...(balancers.length > 0 && { balancers }),
+    ...(hasRepeatedMember(responses) && { hasRepeatedMember: true }),
     ...(hasAllSessions && { hasAllSessions }),
     isComplete,
     nowMs: now(),
@@ -176,6 +179,14 @@ function mergeConnections(responses: readonly MemberResponses[]): Map<string, Me
       connections.set(connection.session, newestConnection({ ...connection, member: server.id }, connections));
   }
   return connections;
+}
+
+/** Returns whether two addresses have reported the same id, or the same session. */
+function hasRepeatedMember(responses: readonly MemberResponses[]): boolean {
+  const ids = responses.flatMap(({ server }) => server.id ?? []);
+  const connections = responses.flatMap(({ cons }) => (cons instanceof Error ? [] : parseConnections(cons)));
+  const sessions = new Set(connections.map(({ session }) => session));
+  return new Set(ids).size < ids.length || sessions.size < connections.length;
 }
 
 function listFailures(responses: readonly ServerResponses[]): SessionsView['failures'] {

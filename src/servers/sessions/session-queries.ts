@@ -9,37 +9,62 @@ import {
   type FourLetterProbe,
 } from '../../zookeeper/index.js';
 import { describeBalancer, loadServerInspector, type DistinctServer } from '../connection/index.js';
-import { serversOf, type SessionlessLookupContext } from './lookup-context.js';
+import { areSeveralEnsembles, searchOf, serversOf, type SessionlessLookupContext } from './lookup-context.js';
 import { readSessions, type ReadSessionsOptions, type SessionsView } from './read-sessions.js';
 import { rememberIdentities } from './remember-identities.js';
 
 /** How long to wait for a member that does not respond. */
 const PROBE_TIMEOUT_MS = 2000;
 
-type ViewReader = (options: Pick<ReadSessionsOptions, 'withWatches' | 'onlyConnections'>) => Promise<SessionsView>;
+type ViewReader = (
+  servers: readonly DistinctServer[],
+  options: Pick<ReadSessionsOptions, 'withWatches' | 'onlyConnections'>,
+) => Promise<SessionsView>;
 
 export async function readAllSessions(lookup: SessionlessLookupContext, withWatches: boolean): Promise<SessionsView> {
   const readView = await createViewReader(lookup);
-  return readView({ withWatches });
+  const servers = await serversOf(lookup);
+  warnAboutEnsembles(servers, lookup);
+  const view = await readView(servers, { withWatches });
+  warnAboutUnknownConnections(view, lookup);
+  return view;
 }
 
-/** Returns a view that describes at least these sessions. `dump` is needed only for a session without a connection. */
+/**
+ * Returns a view that describes at least these sessions. It searches for balancers only if the lists of connections
+ * leave doubt, and needs `dump` only for a session without a connection.
+ */
 export async function readSomeSessions(
   lookup: SessionlessLookupContext,
   sessions: readonly string[],
 ): Promise<SessionsView> {
+  const missesSession = ({ connections }: SessionsView): boolean => sessions.some((id) => !connections.has(id));
   const readView = await createViewReader(lookup);
-  const view = await readView({ onlyConnections: true });
-  const isAnyDisconnected = view.isComplete && sessions.some((session) => !view.connections.has(session));
-  return isAnyDisconnected ? readView({}) : view;
+  const search = await searchOf(lookup);
+  let view = await readView(search.servers, { onlyConnections: true });
+  const isDoubtful = view.hasRepeatedMember === true || missesSession(view);
+  const servers = isDoubtful ? await search.verify() : search.servers;
+  warnAboutEnsembles(servers, lookup);
+  if (describeRouting(servers) !== describeRouting(search.servers))
+    view = await readView(servers, { onlyConnections: true });
+  if (view.isComplete && missesSession(view)) view = await readView(servers, {});
+  warnAboutUnknownConnections(view, lookup);
+  return view;
 }
 
+/** Returns what decides how servers are queried. */
+const describeRouting = (servers: readonly DistinctServer[]): string =>
+  servers.map(({ name, isBalanced }) => `${name} ${isBalanced}`).join();
+
 /** Finds the servers, and warns if they are not one ensemble. A lock can then be free on one and held on another. */
-export async function checkServers(lookup: SessionlessLookupContext): Promise<DistinctServer[]> {
-  const servers = await serversOf(lookup);
+export async function checkServers(lookup: SessionlessLookupContext): Promise<void> {
+  const { servers } = await searchOf(lookup);
+  warnAboutEnsembles(servers, lookup);
+}
+
+function warnAboutEnsembles(servers: readonly DistinctServer[], { warn }: SessionlessLookupContext): void {
   if (areSeveralEnsembles(servers))
-    lookup.warn('The servers are not one ensemble: run "zkd doctor" to see which belong together');
-  return servers;
+    warn('The servers are not one ensemble: run "zkd doctor" to see which belong together');
 }
 
 async function createViewReader(lookup: SessionlessLookupContext): Promise<ViewReader> {
@@ -47,13 +72,9 @@ async function createViewReader(lookup: SessionlessLookupContext): Promise<ViewR
   const { ServerInspector } = await loadServerInspector();
   const { probe, probeAnyServer } = new ServerInspector(connection, lookup);
   const probes = { probe, probeAnyServer, identifyServers: rememberIdentities(connection) };
-  const servers = await checkServers(lookup);
-  return async (options) => {
+  return async (servers, options) => {
     if (!options.onlyConnections) await warnAboutDump(servers, probeAnyServer, lookup);
-    const query = { ...options, timeoutMs: PROBE_TIMEOUT_MS, signal, now: () => Date.now() };
-    const view = await readSessions(servers, probes, query);
-    warnAboutUnknownConnections(view, lookup);
-    return view;
+    return readSessions(servers, probes, { ...options, timeoutMs: PROBE_TIMEOUT_MS, signal, now: () => Date.now() });
   };
 }
 
@@ -84,11 +105,4 @@ async function warnAboutDump(
   if (warning === undefined) return;
   warn(warning);
   onBlockingRequest?.();
-}
-
-function areSeveralEnsembles(servers: readonly DistinctServer[]): boolean {
-  const responsive = servers.filter(({ states }) => states.length > 0);
-  const hasSeveral = responsive.length > 1 || responsive.some(({ isBalanced }) => isBalanced);
-  const leaders = servers.filter(({ states, isBalanced }) => !isBalanced && states.join() === 'leader');
-  return leaders.length > 1 || (hasSeveral && servers.some(({ states }) => states.includes('standalone')));
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findServers, type DistinctServer } from '../../../../src/servers/connection/find-servers.js';
+import { probeAddresses, type DistinctServer } from '../../../../src/servers/connection/find-servers.js';
 import { ZkdError } from '../../../../src/errors.js';
 import { parseConnectString } from '../../../../src/zookeeper/index.js';
 
@@ -28,10 +28,10 @@ const NAMES: Readonly<Record<string, string[]>> = {
 };
 
 const find = (connect: string, servers: Readonly<Record<string, Server>>): Promise<DistinctServer[]> =>
-  findServers(parseConnectString(connect).servers, {
+  probeAddresses(parseConnectString(connect).servers, {
     resolveHost: async (host) => NAMES[host] ?? [],
     probe: async ({ host }) => (servers[host] ?? servers[NAMES[host]?.[0] ?? ''])?.() ?? unavailable('port-closed'),
-  });
+  }).then(({ verify }) => verify());
 
 describe('the servers of a connection string', () => {
   it('keep their names and their order if each address is one server', async () => {
