@@ -38,6 +38,7 @@ export {
   startsServer,
 } from './recognize-container.js';
 export { RemoteFile } from './remote-file.js';
+export { AdminShell } from './admin-shell.js';
 export { runScript } from './run-script.js';
 export type {
   AssignedAddress,

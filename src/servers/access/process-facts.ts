@@ -4,6 +4,7 @@ import { KIB } from '../../runtime/bytes.js';
 import type { ServerAddress } from '../../zookeeper/index.js';
 import { explainMissingFolders, runNextToServer } from './find-server.js';
 import READ_FACTS_SCRIPT from './read-inside.sh';
+import READ_SETTINGS_SCRIPT from './read-settings.sh';
 import { withScriptShell } from './run-script.js';
 import type { ServerAccess } from './server-access.js';
 import { parseSetup, type Disk, type ServerSetup } from './server-setup.js';
@@ -35,12 +36,13 @@ export interface ProcessFacts extends ServerSetup {
 }
 
 export async function readProcessFacts(server: ServerAccess): Promise<ProcessFacts | Unavailable> {
-  const pairs = await withScriptShell(server, (shell) => runNextToServer(shell, server, READ_FACTS_SCRIPT));
+  const script = READ_SETTINGS_SCRIPT + READ_FACTS_SCRIPT;
+  const pairs = await withScriptShell(server, (shell) => runNextToServer(shell, server, script));
   if (pairs instanceof Unavailable) return pairs;
   return pairs.has('dataDir') ? parseProcessFacts(pairs) : explainMissingFolders(pairs, server);
 }
 
-/** Parses the output of `find-server.sh` and `read-inside.sh`. Only their keys without a space can be settings. */
+/** Parses the output of the scripts. Only their keys without a space can be settings. */
 export function parseProcessFacts(pairs: ReadonlyMap<string, string>): ProcessFacts {
   const settings = [...pairs].filter(([key]) => !key.includes(' ') && !OWN_KEYS.includes(key));
   const disks = selectPairs(pairs, 'disk ').map(([folder, line]) => parseDisk(folder, line));

@@ -1,25 +1,12 @@
 #!/bin/bash
-# Runs after find-server.sh. Prints facts of a ZooKeeper server as KEY=VALUE, and nothing if its folders are unknown.
-# The script picks the keys, because zoo.cfg and Java's options may have passwords.
-[[ $data ]] || exit 0
-echo "dataDir=$data"
-echo "dataLogDir=$datalog"
+# Runs after find-server.sh and read-settings.sh. Prints further facts of a ZooKeeper server as KEY=VALUE.
 echo "myid=$(tr -cd 0-9 2>/dev/null <"$data/myid")"
 for folder in "$data" "$datalog"; do
   echo "changed $folder=$(stat -c %Y "$folder" 2>/dev/null)"
   # The subfolder may be a link to another disk.
   echo "disk $folder=$({ df -Pk "$folder/version-2/" 2>/dev/null || df -Pk "$folder"; } | tail -n 1)"
 done
-keys='tickTime|maxClientCnxns|(init|sync)Limit|autopurge\.purgeInterval|admin\.(enableServer|serverPort)'
-# These keys must not have groups, which would change the number of the value's group below.
-keys+='|extendedTypesEnabled|emulate353TTLNodes|digest\.enabled|closeSessionTxn\.enabled|snapshot\.trust\.empty'
-keys+='|DigestAuthenticationProvider\.digestAlg|jute\.maxbuffer\.extrasize|file\.encoding|autopurge\.snapRetainCount'
-keys+='|clientPort|clientPortAddress|secureClientPort|client\.portUnification|skipACL|quorumListenOnAllIPs'
-printf '%s\n' "${words[@]}" | sed -nE "s/^-Xmx/heap=/p; s/^-D(zookeeper\.)?((jute\.maxbuffer|4lw\.commands\.whitelist|$keys)=)/\2/p"
 if [[ $config ]]; then
-  sed -nE "s/^\s*($keys)\s*[=:]\s*(\S+).*/\1=\4/p; s/^\s*(4lw\.commands\.whitelist)\s*[=:]\s*/\1=/p" "$config"
-  # The last line of a file may have no line end, as in the dynamic files that ZooKeeper writes.
-  echo
   dynamic=$(setting dynamicConfigFile "$config")
   if [[ $dynamic && $dynamic != /* ]]; then dynamic=$process/cwd/$dynamic; fi
   if [[ $dynamic ]]; then echo "dynamicConfigFile=$dynamic"; fi

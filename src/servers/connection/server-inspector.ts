@@ -3,15 +3,14 @@ import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import {
+  AdminShell,
   BEHIND_TUNNEL,
   findContainerAccess,
-  ifAvailable,
   isOnThisMachine,
   NO_CONTAINER,
   NOT_SELECTED,
   ON_THIS_MACHINE,
   readProcessFacts,
-  runScript,
   type AccessOptions,
   type ProcessFacts,
   type ServerAccess,
@@ -45,13 +44,13 @@ interface ServerLocation {
 }
 
 const CONF_TIMEOUT_MS = 2000;
-const HTTP_GET_SCRIPT = String.raw`exec 3<>"/dev/tcp/127.0.0.1/$0" && printf 'GET /commands/%s HTTP/1.0\r\n\r\n' "$1" >&3 && cat <&3`;
 
 export class ServerInspector {
   readonly #accesses = new Map<string, Promise<ServerAccess>>();
   readonly #processFacts = new Map<string, Promise<ProcessFacts | Unavailable>>();
   readonly #urls: ReadonlyMap<string, URL>;
   readonly #admins = new Map<string, AdminServer>();
+  readonly #adminShells = new Map<string, AdminShell>();
   readonly #verifications = new WorkPool(1);
   readonly #warnings = new Set<string>();
   /** The words that the whitelist of each server has rejected. */
@@ -182,15 +181,9 @@ export class ServerInspector {
   }
 
   async #queryAdminThroughShell(server: Address, word: string): Promise<string | undefined> {
-    const settings = ifAvailable(await this.readProcessFacts(server))?.settings;
-    if (!settings || settings.get('admin.enableServer') === 'false') return undefined;
-    const port = settings.get('admin.serverPort') ?? '8080';
     const access = await this.accessTo(server);
-    const read: AdminCommand = async (command) => {
-      const response = ifAvailable(await runScript(access, HTTP_GET_SCRIPT, [port, command]));
-      const [, body = ''] = response?.split('\r\n\r\n') ?? [];
-      return body;
-    };
+    const shell = memoize(this.#adminShells, server, () => new AdminShell(access));
+    const read: AdminCommand = async (command) => (await shell.read(command)) ?? '';
     return queryAdmin(read, word).catch(ignoreError('The AdminServer is only a fallback for the client port'));
   }
 }
