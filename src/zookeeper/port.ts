@@ -274,6 +274,8 @@ export interface Tunnel {
   readonly leadsTo?: 'pods' | 'containers';
   /** Returns the names by which other members know a container, or undefined if the host is not a selected one. */
   aliasesOf?(host: string): readonly string[] | undefined;
+  /** Returns whether the configuration of a container allows only `srvr`, as far as zkd has read it. */
+  hasDefaultWhitelist?(host: string): boolean;
   /** Returns whether a host is the name of one of the selected pods or services, which may not exist. */
   isOwnHost?(host: string): boolean;
   /** Set if the pods' client port is only a guess. `reason` says why their configuration did not provide it. */

@@ -86,7 +86,7 @@ export function inspectionBenches({ ensemble, zkd, zkdScript, rounds, image }) {
     },
     'inspect-docker': async () => [
       await compareWithZkCli('zkd lock inspect --docker', ['--env', 'ZOO_4LW_COMMANDS_WHITELIST=*']),
-      // By default, only the AdminServer lists the connections, which takes two more processes in the container.
+      // By default, only the AdminServer lists the connections, and zkd has to find its port.
       await compareWithZkCli('zkd lock inspect --docker, if cons is not allowed', []),
     ],
   };

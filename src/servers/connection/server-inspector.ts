@@ -71,6 +71,19 @@ export class ServerInspector {
    */
   readonly probeAnyServer: FourLetterProbe = (server, word, options) => this.#probe(server, word, options, true);
 
+  /**
+   * Works like `probe`, but starts with the AdminServer if the whitelist is expected to reject the word, because each
+   * attempt can take a process in the container. `hasRejected` then does not know that word.
+   */
+  readonly probeAdminFirst: FourLetterProbe = async (server, word, options) => {
+    const isRejectionExpected = this.connection.tunnel?.hasDefaultWhitelist?.(server.host) === true;
+    // The AdminServer of a frozen server would take much longer to time out.
+    if (!isRejectionExpected || !hasAdminCommand(word) || this.connection.isSilent(server))
+      return this.probe(server, word, options);
+    const response = await this.#queryAdmin(server, word, options.timeoutMs, true);
+    return response ?? this.probe(server, word, options);
+  };
+
   async #probe(
     server: Address,
     word: string,

@@ -19,6 +19,8 @@ export interface ContainerServer {
   readonly hasNoClientPort?: boolean;
   /** The client ports of all servers in the container, if zkd has had to search for them. */
   readonly clientPorts?: readonly number[];
+  /** Whether neither its configuration nor its variables allow more four-letter words than `srvr`. */
+  readonly hasDefaultWhitelist?: boolean;
   /** Why its configuration could not be read. */
   readonly configProblem?: Unavailable;
   /** The only address at which the server accepts clients, if it has one. */

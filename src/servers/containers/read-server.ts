@@ -1,6 +1,6 @@
 /** Reads the client port and the members from the configuration in a container, whether it runs or not. */
 import { COMPOSE_LABEL, type ContainerDetails, type Engine } from '../../engine/index.js';
-import { isWildcardHost } from '../../zookeeper/index.js';
+import { isWildcardHost, WHITELIST_KEY } from '../../zookeeper/index.js';
 import {
   ContainerAccess,
   DEFAULT_CLIENT_PORT,
@@ -43,6 +43,7 @@ export async function readCandidate(
     hostNames: listHostNames(container),
     port: port ?? DEFAULT_CLIENT_PORT,
     isPortGuessed: port === undefined,
+    hasDefaultWhitelist: setup && !setsWhitelist(container, setup),
     configProblem: reading instanceof Unavailable ? reading : undefined,
     clientHost: setup && findClientHost(setup),
     peers: listPeers(container, setup),
@@ -68,6 +69,10 @@ async function readSetup(
 /** The id is needed only to find the server's own line, if that has the client port. */
 const needsId = ({ members }: ServerSetup): boolean =>
   new Set(Array.from(members.values(), ({ clientHost, clientPort }) => `${clientHost}:${clientPort}`)).size > 1;
+
+/** The whitelist can also be an option of Java, which images take from a variable. */
+const setsWhitelist = ({ env }: ContainerDetails, { settings }: ServerSetup): boolean =>
+  settings.has(WHITELIST_KEY) || Object.values(env).some((value) => value.includes(WHITELIST_KEY));
 
 function findClientHost({ settings, members, myId }: ServerSetup): string | undefined {
   const host = settings.get('clientPortAddress') ?? (myId === undefined ? undefined : members.get(myId)?.clientHost);

@@ -70,8 +70,8 @@ function warnAboutEnsembles(servers: readonly DistinctServer[], { warn }: Sessio
 async function createViewReader(lookup: SessionlessLookupContext): Promise<ViewReader> {
   const { connection, signal } = lookup;
   const { ServerInspector } = await loadServerInspector();
-  const { probe, probeAnyServer } = new ServerInspector(connection, lookup);
-  const probes = { probe, probeAnyServer, identifyServers: rememberIdentities(connection) };
+  const { probeAdminFirst, probeAnyServer } = new ServerInspector(connection, lookup);
+  const probes = { probe: probeAdminFirst, probeAnyServer, identifyServers: rememberIdentities(connection) };
   return async (servers, options) => {
     if (!options.onlyConnections) await warnAboutDump(servers, probeAnyServer, lookup);
     return readSessions(servers, probes, { ...options, timeoutMs: PROBE_TIMEOUT_MS, signal, now: () => Date.now() });

@@ -1,5 +1,6 @@
 /** A tunnel to servers that this machine cannot reach. It tracks its connections, so that none outlives the command. */
 import type { Duplex } from 'node:stream';
+import type { ContainerServer } from '../../containers/index.js';
 import { findPodOfHost } from '../../kubernetes/index.js';
 import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
 import type { ServerAddress, Tunnel } from '../../../zookeeper/index.js';
@@ -51,8 +52,16 @@ export class ProgramTunnel implements Tunnel {
   }
 
   aliasesOf(host: string): readonly string[] | undefined {
+    return this.#findContainer(host)?.hostNames;
+  }
+
+  hasDefaultWhitelist(host: string): boolean {
+    return this.#findContainer(host)?.hasDefaultWhitelist === true;
+  }
+
+  #findContainer(host: string): ContainerServer | undefined {
     if (this.route.kind !== 'docker') return undefined;
-    return this.route.found.servers.find(({ container }) => container.name === host)?.hostNames;
+    return this.route.found.servers.find(({ container }) => container.name === host);
   }
 
   isOwnHost(host: string): boolean {
