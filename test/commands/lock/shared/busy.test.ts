@@ -86,7 +86,9 @@ describe('a lock whose holder leaves while it is read', () => {
 
   it('is free if the next read finds no contender', async () => {
     const node = await enqueue(await world.client('worker-1'), PATH);
-    world.znodes.onRequest = ({ path }) => void (path === node && world.znodes.remove(node));
+    world.znodes.onRequest = ({ path }) => {
+      if (path === node) world.znodes.remove(node);
+    };
     expect(await world.json('lock:inspect', [PATH, '--check'])).toMatchObject({
       exitCode: 0,
       document: { lock: { held: false, warnings: [] } },
