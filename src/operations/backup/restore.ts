@@ -218,7 +218,7 @@ async function applyRestore(
   // A rescue or another restore may have raised the epoch since the backup.
   const currentEpoch = await findCurrentEpoch(request, safetyBackup, context);
   if (!earlier?.saved && !hasPreviousData(plan, target, currentEpoch)) context.observer.warn(TOKENS_CAN_GO_BACK);
-  const epoch = Math.max(epochAfterData(plan), epochAfter(currentEpoch, 0), earlier?.epoch ?? 0);
+  const epoch = Math.max(epochAfterData(plan), epochAfter(currentEpoch ?? 0, 0), earlier?.epoch ?? 0);
   const restoreLog = createRestoreLog(epoch, state.sessions, Date.now());
   const write = async (containerIds: readonly string[]): Promise<void> => {
     await checkRestoredImage(await findImageOf(engine, containerIds), plan, request, context);
@@ -237,20 +237,25 @@ async function applyRestore(
   return { ...result, backup, saved, epoch };
 }
 
-/** Returns the highest epoch of the data that is replaced, or 0 if there is none. */
+/** Returns the highest epoch of the data that is replaced, or undefined if nothing shows one. */
 async function findCurrentEpoch(
   request: NamedRequest,
   safetyBackup: SafetyBackup | null,
   context: ActionContext,
-): Promise<number> {
-  const savedEpoch = epochOf(BigInt(safetyBackup?.zxid ?? 0));
-  return safetyBackup?.isUndisputed ? savedEpoch : Math.max(savedEpoch, await readLastEpoch(request, context));
+): Promise<number | undefined> {
+  const epochInFiles = safetyBackup?.isUndisputed ? 0 : await readLastEpoch(request, context);
+  if (safetyBackup) return Math.max(epochOf(BigInt(safetyBackup.zxid)), epochInFiles);
+  return epochInFiles > 0 ? epochInFiles : undefined;
 }
 
 /** Returns whether the replaced data can be a later state of the restored data, and so shows its last epoch. */
-function hasPreviousData({ backup, state }: WritePlan, target: RestoreTarget, currentEpoch: number): boolean {
+function hasPreviousData(
+  { backup, state }: WritePlan,
+  target: RestoreTarget,
+  currentEpoch: number | undefined,
+): boolean {
   const isRecreated = backup.ensembleId !== undefined && backup.ensembleId !== target.ensemble;
-  return !isRecreated && currentEpoch > 0 && currentEpoch >= epochOf(state.zxid);
+  return !isRecreated && currentEpoch !== undefined && currentEpoch >= epochOf(state.zxid);
 }
 
 /** Returns an epoch that is higher than any that elections can have given the data's original ensemble. */

@@ -43,7 +43,7 @@ describe('a holder behind a proxy', () => {
     await expect
       .poll(async () => (await inspect()).document, { timeout: 20_000 })
       .toMatchObject({ lock: { holders: [{ owner: { address: null } }] } });
-    const refusal = { exitCode: 12, code: 'refused', messageParts: ['does not name a container'] };
-    await expectFailure(['lock', 'break', PATH, ...target], refusal);
+    const rejection = { exitCode: 12, code: 'refused', messageParts: ['does not name a container'] };
+    await expectFailure(['lock', 'break', PATH, ...target], rejection);
   });
 });
