@@ -26,6 +26,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatBytes } from '../../runtime/text/quantities.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { findLoadedDigest, showsMissingTransactions } from '../../servers/server-log/index.js';
+import { KILLED_EXIT_CODE } from '../../runtime/stop-codes.js';
 
 /**
  * The parent of both data folders. The image's volumes are not used for the data, because podman cannot unpack one
@@ -37,8 +38,6 @@ const HEAP_FILE = `${DATA_ROOT}/zkd-heap`;
 const START_SCRIPT = `ZK_SERVER_HEAP=$(<${HEAP_FILE}) exec zkServer.sh start-foreground`;
 /** What Java prints if the heap is full, or if the host has no memory left for it. */
 const OUT_OF_MEMORY = /OutOfMemory|insufficient memory|Could not reserve enough space/;
-/** The exit code after SIGKILL, which the kernel sends if the host runs out of memory. */
-const KILLED_EXIT_CODE = 137;
 const PORT = 2181;
 const ZOO_CFG = `dataDir=${DATA_ROOT}/data
 dataLogDir=${DATA_ROOT}/datalog

@@ -7,6 +7,7 @@ import type { SavedLog } from './examine/examine-saved-logs.js';
 import type { Facts } from './facts.js';
 import { metricOf } from './finding.js';
 import type { ServerFacts } from './server-facts.js';
+import { STOP_CODES } from '../../runtime/stop-codes.js';
 
 export interface EnsembleLogs {
   readonly members: readonly MemberLog[];
@@ -14,9 +15,6 @@ export interface EnsembleLogs {
   /** The current time by the clock of the logs. For saved logs, it is the time of their last line. */
   readonly nowMs: number;
 }
-
-/** The exit codes of a server that was asked to stop. Java exits with 143 after SIGTERM, and 130 after SIGINT. */
-export const STOP_CODES = [0, 130, 143];
 
 const TIME_ZONE_STEP_MS = 15 * 60_000;
 
@@ -74,7 +72,7 @@ function readRuntimeEvents(runtime: ServerRuntime | undefined): ProcessEvent[] {
 /** Describes how the server's last run has failed, or returns undefined if it was stopped. */
 function describeCrash({ pod, isOutOfMemory, exitCode, restarts }: ServerRuntime): string | undefined {
   if (isOutOfMemory || pod?.lastExit?.isOutOfMemory) return 'was killed for using too much memory';
-  if (exitCode !== undefined) return STOP_CODES.includes(exitCode) ? undefined : `exited with code ${exitCode}`;
+  if (exitCode !== undefined) return STOP_CODES.report.includes(exitCode) ? undefined : `exited with code ${exitCode}`;
   // The engine forgets the exit code when it restarts a container, and resets the count when a user does.
   return restarts > 0 ? 'exited unexpectedly, and its container was restarted' : undefined;
 }

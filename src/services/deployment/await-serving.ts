@@ -6,6 +6,9 @@ import { readLogTail } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import {
   awaitRegistered,
+  classifyContainer,
+  describeContainerState,
+  hasStopped,
   selectEndpoints,
   effectiveHealth,
   HealthWait,
@@ -62,7 +65,7 @@ async function awaitReady(
   mustAccept?: () => Promise<boolean>,
 ): Promise<void> {
   const { engine, session } = context;
-  const { id, name, restarts } = container;
+  const { id, name } = container;
   const isRestartFatal = mustAccept !== undefined;
   for (const service of services)
     await awaitRegistered(session, engine, { ...context, service, containers: [id], isRestartFatal });
@@ -72,11 +75,12 @@ async function awaitReady(
   const poll = async (): Promise<'ready' | 'exited' | undefined> => {
     const problems = await runChecks(checks);
     const current = await engine.findContainer(id);
-    if (current?.state !== 'running' || current.restarts > restarts) {
-      cause = current?.exitCode ? `it exited with code ${current.exitCode}` : 'it has exited';
+    const state = classifyContainer(current, container);
+    if (hasStopped(state)) {
+      cause = describeContainerState(state);
       return (await isRestartedOnPurpose(session, engine, id)) ? undefined : 'exited';
     }
-    if (effectiveHealth(current) === 'unhealthy') problems.push('it is unhealthy');
+    if (state.kind === 'unhealthy') problems.push(describeContainerState(state));
     wait.extendIfStarting(current);
     cause = `after ${formatDurationMs(wait.timeoutMs)}, ${problems.join(', and ')}`;
     return problems.length === 0 && performance.now() >= checks.stableAt ? 'ready' : undefined;

@@ -1,13 +1,14 @@
 /** Decides whether a container is in service. A rollout protects the containers that are, and replaces the others. */
-import { describeState, restartHistoryOf, type ContainerDetails } from '../../engine/index.js';
+import { restartHistoryOf, type ContainerDetails } from '../../engine/index.js';
 import { hasCode } from '../../errors.js';
 import { CRASH_LOOP_RULES, isInCrashLoop } from '../../runtime/crash-loop.js';
 import {
   agentLeasePath,
+  classifyContainer,
+  describeContainerState,
   describeLostNetwork,
   findLeaseHolder,
   isDrained,
-  effectiveHealth,
   hasAnnouncedRestart,
   type Marks,
 } from '../registry/index.js';
@@ -18,18 +19,20 @@ export type Condition =
   /** A `pending` container runs, and may still get into service. */
   | { readonly kind: 'failed' | 'pending'; readonly cause: string };
 
-export const RESTARTED = 'it has exited, and the engine has restarted it';
-
 export const isOutOfOrder = (condition: Condition): condition is Extract<Condition, { cause: string }> =>
   'cause' in condition;
 
-/** Returns why the engine's state of a container rules out that it serves requests, or undefined if it does not. */
-export function findEngineFailure(container: ContainerDetails): string | undefined {
-  const { state, exitCode, outOfMemory } = container;
-  if (exitCode !== null) return `it has exited with code ${exitCode}${outOfMemory ? ' (out of memory)' : ''}`;
-  if (state !== 'running') return `it ${describeState(state)}`;
-  if (effectiveHealth(container) === 'unhealthy') return 'it is unhealthy';
-  return describeLostNetwork(container);
+/**
+ * Returns why the engine's state of a container rules out that it serves requests, or undefined if it does not. With
+ * `before`, a crash since then also counts.
+ */
+export function findEngineFailure(
+  container: ContainerDetails | undefined,
+  before?: Pick<ContainerDetails, 'restarts'>,
+): string | undefined {
+  const state = classifyContainer(container, before);
+  const mayServe = state.kind === 'ready' || state.kind === 'starting';
+  return container && mayServe ? describeLostNetwork(container) : describeContainerState(state);
 }
 
 export async function findBalancerFailure(instance: Instance, context: DeploymentContext): Promise<string | undefined> {
@@ -51,17 +54,16 @@ export async function readCondition(
   if (marks.has(`drained-${container.id}`)) return { kind: 'drained' };
   if (hasAnnouncedRestart(marks, container.id, context.session) && !marks.has(`replaced-${container.id}`))
     return { kind: 'pending', cause: '"zkd config sync" is restarting it' };
-  const failure = findEngineFailure(container);
+  const isCrashing = isInCrashLoop(restartHistoryOf(container), CRASH_LOOP_RULES.distrust);
+  const failure = findEngineFailure(container, isCrashing ? { restarts: 0 } : undefined);
   if (failure !== undefined) return { kind: 'failed', cause: failure };
-  if (isInCrashLoop(restartHistoryOf(container), CRASH_LOOP_RULES.distrust))
-    return { kind: 'failed', cause: RESTARTED };
   if (isDrained(marks, container.id)) return { kind: 'drained' };
   try {
     const cause = await findObstacle(await findInstance(container.id, context), context);
     return cause === undefined ? { kind: 'serving' } : { kind: 'pending', cause };
   } catch (error) {
     // Another rollout may be running, because a schedule is first built without the lease.
-    if (hasCode(error, 'not-found')) return { kind: 'failed', cause: 'it has been removed' };
+    if (hasCode(error, 'not-found')) return { kind: 'failed', cause: describeContainerState({ kind: 'removed' }) };
     throw error;
   }
 }

@@ -4,7 +4,9 @@ import { moveDeliveryRecords } from '../configuration/index.js';
 import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import {
+  classifyContainer,
   effectiveHealth,
+  hasStopped,
   nextName,
   ORDER_LABEL,
   readMarks,
@@ -108,7 +110,7 @@ async function handOver(replacement: Replacement, id: string, context: Deploymen
     // The drain can take long, and so can a wait for ZooKeeper.
     const verifyIfExited = async (): Promise<void> => {
       const current = await context.engine.findContainer(id);
-      if (current?.state !== 'running' || current.restarts > next.container.restarts) await verify(next.container);
+      if (hasStopped(classifyContainer(current, next.container))) await verify(next.container);
     };
     await drainAndStop(old.id, stopTimeoutMs, context, verifyIfExited);
   }

@@ -12,7 +12,7 @@ import { readMarks, hasAnnouncedRestart, HealthWait } from '../registry/index.js
 import { cmd } from '../../runtime/text/suggestion.js';
 import { awaitServing } from './await-serving.js';
 import { describeLeftVolumes, describeLostAddresses, findLeftVolumes, type LeftVolume } from './carry-over.js';
-import { findBalancerFailure, findEngineFailure, isOutOfOrder, RESTARTED, type Condition } from './condition.js';
+import { findBalancerFailure, findEngineFailure, isOutOfOrder, type Condition } from './condition.js';
 import { planUndrain } from './drain.js';
 import { findInstance, POLL_INTERVAL_MS, type DeploymentContext, type Instance } from './instance.js';
 import { findExclusiveSources, findSharedResource, sharedResourceError } from './order.js';
@@ -225,11 +225,9 @@ export class Replacements {
 
   async #findFailure(id: string, restarts: number, wait: HealthWait): Promise<string | undefined> {
     const current = await this.#context.engine.findContainer(id);
-    if (!current) return 'it has been removed';
     wait.extendIfStarting(current);
-    const failure = findEngineFailure(current);
+    const failure = findEngineFailure(current, { restarts });
     if (failure !== undefined) return failure;
-    if (current.restarts > restarts) return RESTARTED;
     return findBalancerFailure(await findInstance(id, this.#context), this.#context);
   }
 }

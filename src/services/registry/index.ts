@@ -5,6 +5,7 @@ export { runAgent, type AgentContext, type AgentRules } from './agent/agent.js';
 export type { AgentLogEntry } from './agent/agent-log.js';
 export { readAgentCluster } from './agent/agent-cluster.js';
 export { describeLostNetwork } from './records/lost-network.js';
+export { classifyContainer, describeContainerState, hasStopped } from './records/container-state.js';
 export { awaitRegistered } from './run/await-registered.js';
 export { awaitStable, stabilityPeriodMs } from './run/await-stable.js';
 export { HealthWait, type HealthTimeout } from './run/health-wait.js';

@@ -148,7 +148,7 @@ describe('a stop-first replacement', () => {
 
 describe('a rollout whose earlier replacement has failed', () => {
   it.each([
-    ['exited with code 3', () => world.engine.exit('web-1', 3)],
+    ['exit code 3', () => world.engine.exit('web-1', 3)],
     ['is unhealthy', () => world.engine.setHealth('web-1', 'unhealthy')],
   ])('keeps the other containers, even when it is repeated: the replacement %s', async (cause, fail) => {
     await serve('--replicas', '3');

@@ -1,5 +1,6 @@
 /** Finds a member's problems from the state, the log and the files of its container. Pure. */
 import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
+import { KILLED_EXIT_CODE, STOP_CODES } from '../../../runtime/stop-codes.js';
 import { isLoading } from '../../../servers/server-log/index.js';
 import { describeLoggedReason, findFatal, findLogProblem } from './log-problems.js';
 import type { MemberView } from '../member-view.js';
@@ -8,9 +9,6 @@ import type { ObservedMember } from '../../observe/observe.js';
 
 /** The exit code of a member on a swarm whose host does not have its data. */
 export const DATA_ELSEWHERE_EXIT_CODE = 79;
-const KILLED_EXIT_CODE = 137;
-/** The exit codes after SIGKILL, after SIGTERM, and after a crash of the engine or its host. */
-const STOPPED_EXIT_CODES = [KILLED_EXIT_CODE, 143, 255];
 
 /** Returns whether the engine keeps restarting a member that does not serve, so that waiting longer will not help. */
 export function isCrashLoop(member: MemberView): boolean {
@@ -47,7 +45,7 @@ export function hasCrashed(member: MemberView): boolean {
     return hasCrashedRecently(member) && findFatal(evidence?.lastCrash ?? []) !== undefined;
   const { exitCode = null, outOfMemory = false } = observed?.details ?? {};
   if (outOfMemory) return true;
-  if (exitCode === null || STOPPED_EXIT_CODES.includes(exitCode)) return false;
+  if (exitCode === null || STOP_CODES.blameSettings.includes(exitCode)) return false;
   // A server exits with 0 if an error ends its main thread.
   return exitCode !== 0 || findFatal(evidence?.logTail ?? []) !== undefined;
 }

@@ -4,7 +4,7 @@ import { cmd, effectOf, type Suggestion } from '../../../runtime/text/suggestion
 import { formatAgo } from '../checks/age.js';
 import { explainOutage, findOutageFault, type Explanation } from '../checks/log.js';
 import { adviseLaterStart, listInStartOrder, mustStayStopped } from '../checks/safe-start.js';
-import { STOP_CODES } from '../ensemble-logs.js';
+import { KILLED_EXIT_CODE, STOP_CODES } from '../../../runtime/stop-codes.js';
 import type { Facts } from '../facts.js';
 import { suggestConnecting } from '../listening.js';
 import { findActualId, isResponding, labelOf, readMemberLines } from '../members.js';
@@ -12,7 +12,6 @@ import type { ServerFacts } from '../server-facts.js';
 import { listContainerObstacles } from './obstacles.js';
 import { explainRefusedStart } from './refused-start.js';
 
-const KILL_CODE = 137;
 /** The engine resolves no container names on these networks. */
 const BUILT_IN_NETWORKS = ['bridge', 'host', 'none'];
 
@@ -45,8 +44,8 @@ function findIntervention(server: ServerFacts, facts: Facts): 'paused' | 'stoppe
   if (mustStayStopped(server, facts) || explainRefusedStart(server)) return undefined;
   if (runtime.state === 'paused') return 'paused';
   if (runtime.container.isRestarting || runtime.isOutOfMemory || explainOutage(server, facts)) return undefined;
-  if (runtime.exitCode === KILL_CODE) return 'killed';
-  return STOP_CODES.includes(runtime.exitCode ?? 0) ? 'stopped' : undefined;
+  if (runtime.exitCode === KILLED_EXIT_CODE) return 'killed';
+  return STOP_CODES.report.includes(runtime.exitCode ?? 0) ? 'stopped' : undefined;
 }
 
 /** Returns one explanation for all containers that were paused, stopped or killed like this one. */

@@ -12,6 +12,7 @@ import { showsServing, splitRuns } from '../../../servers/server-log/index.js';
 import type { Facts } from '../facts.js';
 import { isAvailable } from '../members.js';
 import { dialsItself, type ProjectClient } from './clients.js';
+import { STOP_CODES } from '../../../runtime/stop-codes.js';
 
 export interface LastingFailure {
   readonly condition: 'has exited' | 'keeps restarting' | 'is disconnected';
@@ -20,8 +21,6 @@ export interface LastingFailure {
 
 /** How long a client may take to find a server that is ready. Java remembers a failed lookup for ten seconds. */
 const RECONNECT_MS = 15_000;
-/** The exit codes after SIGINT, SIGKILL and SIGTERM. */
-const STOP_CODES = [130, 137, 143];
 const MAX_START_MS = 300_000;
 
 export function findLastingFailure(client: ProjectClient, facts: Facts): LastingFailure | undefined {
@@ -63,7 +62,7 @@ function precedesExit({ row, last }: ClientProblem, { runtime, analysis }: Proje
 }
 
 function hasExitedWith(problem: ClientProblem, client: ProjectClient): boolean {
-  const wasStopped = STOP_CODES.includes(client.runtime.exitCode ?? 0);
+  const wasStopped = STOP_CODES.blameError.includes(client.runtime.exitCode ?? 0);
   return !wasStopped && !problem.recovery && isInLastRun(problem, client) && precedesExit(problem, client);
 }
 

@@ -3,7 +3,7 @@ import { restartHistoryOf, type ContainerDetails, type Engine } from '../../../e
 import { hasCode, hasReason, messageOf } from '../../../errors.js';
 import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
-import { effectiveHealth } from '../../registry/index.js';
+import { classifyContainer, effectiveHealth } from '../../registry/index.js';
 import { backupPathOf, readWithBackup } from './backup.js';
 import { versionOf } from './delivery-source.js';
 import type { ContainerDelivery, FileFailure } from './into-container.js';
@@ -14,12 +14,14 @@ import { isStranded } from './stranded.js';
 type Condition = 'healthy' | 'starting' | 'broken' | 'stopped';
 
 export function conditionOf(container: ContainerDetails | undefined): Condition {
-  if (container?.state === 'restarting') return 'broken';
-  if (container?.state !== 'running') return 'stopped';
-  const health = effectiveHealth(container);
-  if (health === 'healthy') return 'healthy';
-  if (health === 'unhealthy' || isInCrashLoop(restartHistoryOf(container), CRASH_LOOP_RULES.giveUp)) return 'broken';
-  return health === null ? 'healthy' : 'starting';
+  const state = classifyContainer(container);
+  if (!container) return 'stopped';
+  if (state.kind === 'not-running') return state.state === 'restarting' ? 'broken' : 'stopped';
+  // A health check that has passed outweighs earlier crashes.
+  if (effectiveHealth(container) === 'healthy') return 'healthy';
+  const isCrashing = isInCrashLoop(restartHistoryOf(container), CRASH_LOOP_RULES.giveUp);
+  if (state.kind === 'unhealthy' || isCrashing) return 'broken';
+  return state.kind === 'ready' ? 'healthy' : 'starting';
 }
 
 export interface Examination {

@@ -6,7 +6,7 @@
 import type { ContainerDetails, Engine, FileEntry } from '../../../engine/index.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../../errors.js';
 import type { Reason } from '../../../reasons.js';
-import { RUN_LABEL, runUnderLease } from '../../registry/index.js';
+import { classifyContainer, describeContainerState, RUN_LABEL, runUnderLease } from '../../registry/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { retryUntil, waitUntil } from '../../../runtime/async/retry-until.js';
 import { withRollback } from '../../../runtime/rollback.js';
@@ -128,7 +128,7 @@ export async function deliverIntoContainer(engine: Engine, delivery: ContainerDe
   const outcome = await retryUntil(attempt, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
   if (outcome) return outcome;
   const found = await engine.findContainer(delivery.container);
-  const problem = found ? `its state is "${found.state}"` : 'it no longer exists';
+  const problem = describeContainerState(classifyContainer(found));
   throw new ZkdError('failure', `${problem}, and it did not start again within ${formatDurationMs(timeoutMs)}`, {
     details: { reason: 'gone' },
   });

@@ -3,7 +3,15 @@ import type { ContainerDetails, Engine, EngineEvent } from '../../../engine/inde
 import { hasCode, hasReason, ZkdError } from '../../../errors.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { waitUntil } from '../../../runtime/async/retry-until.js';
-import { effectiveHealth, HealthWait, type HealthTimeout } from '../../registry/index.js';
+import { KILLED_EXIT_CODE } from '../../../runtime/stop-codes.js';
+import {
+  classifyContainer,
+  describeContainerState,
+  effectiveHealth,
+  hasStopped,
+  HealthWait,
+  type HealthTimeout,
+} from '../../registry/index.js';
 
 const POLL_INTERVAL_MS = 100;
 /**
@@ -15,8 +23,6 @@ const MIN_UPTIME_MS = 1000;
 const STOP_SIGNALS = ['3', '9', '15'];
 /** How long the engine may need to report an exit, or to start a container that it is restarting. */
 const STATE_CHANGE = { timeoutMs: 3000, intervalMs: POLL_INTERVAL_MS };
-/** The exit code of a command whose container has exited. */
-const KILLED_EXIT_CODE = 137;
 /** How long to look for a crash after a command has failed by itself. */
 const EXIT_DELAY_MS = 500;
 
@@ -41,23 +47,16 @@ export function evaluateHealth(
   current: ContainerDetails | undefined,
   { elapsedMs, notifiedAt }: { readonly elapsedMs: number; readonly notifiedAt: number },
 ): HealthResult {
-  if (!current) return { problem: 'it no longer exists' };
-  const { state, lastHealthCheck, restarts } = current;
+  // An explicit restart resets the engine's count.
+  const state = classifyContainer(current, wasRestarted ? { restarts: 0 } : before);
+  if (!current || hasStopped(state)) return { problem: describeContainerState(state) };
+  const { lastHealthCheck } = current;
   const health = effectiveHealth(current);
-  const expectedRestarts = wasRestarted ? 0 : before.restarts;
-  if (state === 'restarting' || restarts > expectedRestarts)
-    return { problem: 'it crashed and was restarted by its restart policy' };
-  if (state !== 'running') return { problem: `its state is "${state}"${describeExit(current)}` };
   if (health === null) return elapsedMs >= MIN_UPTIME_MS ? 'healthy' : 'not-yet';
   const hasNewCheck = lastHealthCheck !== null && (wasRestarted || Date.parse(lastHealthCheck.startedAt) >= notifiedAt);
   if (health === 'unhealthy' && hasNewCheck)
     return before.health === 'unhealthy' ? 'still-unhealthy' : { problem: 'its health check failed' };
   return health === 'healthy' && hasNewCheck && lastHealthCheck.hasPassed ? 'healthy' : 'not-yet';
-}
-
-function describeExit({ exitCode, outOfMemory }: ContainerDetails): string {
-  if (exitCode === null) return '';
-  return outOfMemory ? ` (exit code ${exitCode}, out of memory)` : ` (exit code ${exitCode})`;
 }
 
 /**
@@ -126,6 +125,7 @@ export async function detectCrash<T>(
       const current = await engine.findContainer(before.id);
       return current?.state === 'exited' || current?.state === 'restarting' || current?.startedAt !== before.startedAt;
     };
+    // The engine kills a command whose container has exited.
     const wasKilled = error instanceof ZkdError && error.details['exitCode'] === KILLED_EXIT_CODE;
     const timeoutMs = wasKilled ? STATE_CHANGE.timeoutMs : EXIT_DELAY_MS;
     if (!(await waitUntil(hasExited, { ...STATE_CHANGE, timeoutMs }))) throw error;

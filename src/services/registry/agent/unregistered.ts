@@ -1,6 +1,7 @@
 /** Finds the containers that a user misses in the registry. */
 import { isUp, type ContainerSummary, type Engine } from '../../../engine/index.js';
 import { compare } from '../../../runtime/compare.js';
+import { STOP_CODES } from '../../../runtime/stop-codes.js';
 import { inspectAll } from '../../../servers/access/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { belongsElsewhere, ownerOf, withNeighbours, type SelectedRegistry } from '../records/container-owner.js';
@@ -13,9 +14,6 @@ import { OWNER_LABEL, RUN_LABEL } from '../records/ownership.js';
 import { DEFAULT_ROOT } from '../records/registry-paths.js';
 import { explainMissing, readAgentView, type MissingRecord } from './explain-missing.js';
 import type { AgentPresence } from './running-agent.js';
-
-/** The exit codes of a program that has finished, or that SIGTERM has stopped. */
-const ORDERLY_EXIT_CODES = [0, 143];
 
 export interface Unregistered {
   readonly container: string;
@@ -88,9 +86,9 @@ function isCandidate(container: ContainerSummary, query: UnregisteredQuery): boo
   return query.service === undefined ? mayBelongTo(container, query) : query.service.startsWith(service);
 }
 
-/** Whether a container of `containers run` has failed. A listing does not tell a kill from a lack of memory. */
+/** Whether a container of `containers run` has failed. */
 const hasCrashed = ({ labels, exitCode }: ContainerSummary): boolean =>
-  RUN_LABEL in labels && exitCode !== null && !ORDERLY_EXIT_CODES.includes(exitCode);
+  RUN_LABEL in labels && exitCode !== null && !STOP_CODES.report.includes(exitCode);
 
 /** Returns the active or crashed containers without a record whose cause the listing already shows. Pure. */
 export function listEvidentlyUnregistered({ view, registrations }: Listing, query: UnregisteredQuery): Unregistered[] {

@@ -13,7 +13,7 @@ import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { explainMissing, readAgentView, type MissingRecord } from '../agent/explain-missing.js';
 import { START_AGENT } from '../agent/running-agent.js';
-import { findStateProblem } from '../records/container-state.js';
+import { describeContainerState, findStateProblem } from '../records/container-state.js';
 import type { Registration } from '../records/join-containers.js';
 import { effectiveHealth, explainNoService } from '../records/labels.js';
 import { viewEngine } from '../records/list-registrations.js';
@@ -94,8 +94,7 @@ async function describeRecentRestart(
   if (container.state !== 'running' || !isInCrashLoop(restartHistoryOf(container), CRASH_LOOP_RULES.distrust))
     return undefined;
   const exitCode = await findLastExitCode(engine, container, signal);
-  const exit = exitCode === undefined ? 'it has exited' : `it has exited with code ${exitCode}`;
-  const restart = `${exit}, and the engine has restarted it`;
+  const restart = describeContainerState({ kind: 'restarted', exitCode: exitCode ?? null });
   const problem = findStateProblem(container);
   return problem === undefined ? restart : `${restart}; ${problem}`;
 }
@@ -105,7 +104,7 @@ export function causeOf(
   record: Registration | undefined,
   missing: MissingRecord | undefined,
 ): string {
-  if (!container) return 'it has been removed';
+  if (!container) return describeContainerState({ kind: 'removed' });
   const problem = describeLostNetwork(container) ?? missing?.cause ?? findStateProblem(container);
   if (problem !== undefined) return problem;
   if (!record) return explainNoService(container);

@@ -106,8 +106,8 @@ describe('a file for a container', () => {
       return {};
     };
     engine.restartDelayMs = 50;
-    expect((await failureOf(deliver())).message).toBe(
-      'it crashed and was restarted by its restart policy; the old file was restored',
+    expect((await failureOf(deliver())).message).toMatch(
+      /^it has exited.*, and the engine has restarted it; the old file was restored$/,
     );
     expect(fileAt()?.content?.toString()).toBe('old');
 
@@ -210,8 +210,8 @@ describe('a file for a container', () => {
 
   it('fails after the timeout if the container does not start again', async () => {
     await engine.stopContainer('app', { timeoutMs: 1 });
-    expect((await failureOf(deliver({ timeoutMs: 200 }))).message).toBe(
-      'its state is "exited", and it did not start again within 200 ms',
+    expect((await failureOf(deliver({ timeoutMs: 200 }))).message).toMatch(
+      /^it is not running \(exited, exit code \d+\), and it did not start again within 200 ms$/,
     );
   });
 

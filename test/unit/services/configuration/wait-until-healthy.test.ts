@@ -56,13 +56,17 @@ describe('a container that was notified of a new file', () => {
   });
 
   it('fails if it exits, crashes or is removed', () => {
-    expect(evaluate({}, { state: 'exited', exitCode: 3 })).toEqual({ problem: 'its state is "exited" (exit code 3)' });
+    expect(evaluate({}, { state: 'exited', exitCode: 3 })).toEqual({
+      problem: 'it is not running (exited, exit code 3)',
+    });
     expect(evaluate({ restarts: 2 }, { restarts: 2 })).toBe('healthy');
-    const crashes = { problem: 'it crashed and was restarted by its restart policy' };
+    const crashes = { problem: 'it has exited, and the engine has restarted it' };
     expect(evaluate({ restarts: 2 }, { restarts: 3 })).toEqual(crashes);
     // A manual restart resets the restart count.
     expect(evaluate({ restarts: 2 }, { restarts: 1 }, 5000, true)).toEqual(crashes);
-    expect(evaluate({}, { state: 'restarting', exitCode: 1 })).toEqual(crashes);
-    expect(evaluate({}, undefined)).toEqual({ problem: 'it no longer exists' });
+    expect(evaluate({}, { state: 'restarting', exitCode: 1 })).toEqual({
+      problem: 'it has exited (exit code 1), and the engine has restarted it',
+    });
+    expect(evaluate({}, undefined)).toEqual({ problem: 'it has been removed' });
   });
 });
