@@ -13,6 +13,7 @@ import {
   BLUE,
   createBystanderWorld,
   SHOP,
+  TARGET_FLAGS,
   tenantAt,
   tenantOfName,
   TENANTS,
@@ -65,7 +66,7 @@ const ON_ANY_ZOOKEEPER: readonly Row[] = [
   ['containers:deregister @-web'],
   ['lb:sync'],
   ['containers:register @-web --service api --port 80 --persistent'],
-  ['containers:agent --explicit --once'],
+  ['containers:agent --explicit --once --filter name=@'],
   ['containers:rollout web --image web:2'],
   ['containers:rm web', 12],
   ['containers:rm web --force --volumes'],
@@ -169,6 +170,11 @@ it.each(SELECTIONS)(
   { timeout: 180_000 },
   async ({ tenant, flags, env }) => {
     const world = await createBystanderWorld();
+    // Nothing but a filter tells the agents of the ensembles that this container is not theirs.
+    const labels = { 'zkd.service': 'web', 'zkd.port': '80', 'com.docker.compose.project': 'shop' };
+    await world.start({ name: 'shop-labelled', image: 'web:1', network: 'shop_default', labels });
+    const filter = tenant === 'shop' ? 'network=shop_default' : `network=zkd-${tenant}`;
+    await world.succeed(`containers:agent --explicit --once --filter ${filter} ${TARGET_FLAGS[tenant]}`);
     const readBystanders = () => Promise.all(TENANTS.filter((other) => other !== tenant).map(world.readState));
     const rows = tenant === 'shop' ? ON_ANY_ZOOKEEPER : [...ON_ANY_ZOOKEEPER, ...ON_MANAGED_ENSEMBLE];
     let suggestionCount = 0;

@@ -14,7 +14,7 @@ jobs:
           node-version: 24
       - run: npm install --global ./vendor/zkd.tgz
       - run: zkd cluster up --size 1 --client-port auto
-      - run: zkd containers agent --explicit --detach
+      - run: zkd containers agent --explicit --detach --filter "network=zkd-$ZKD_CLUSTER"
       - run: >-
           zkd containers run --service shop --name "$ZKD_CLUSTER-shop"
           --port 80 --replicas 2 --wait nginx:1.28

@@ -4,6 +4,7 @@
  */
 import { isUnavailable, ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { formatCount } from '../../runtime/text/plural.js';
 import type {
   EngineView,
   Explanation,
@@ -12,7 +13,12 @@ import type {
   Unregistered,
   UnregisteredQuery,
 } from '../../services/registry/index.js';
-import { explainUnregistered, listRegistrations, START_AGENT, viewEngine } from '../../services/registry/index.js';
+import {
+  explainUnregistered,
+  listRegistrations,
+  startAgentCommand,
+  viewEngine,
+} from '../../services/registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { EngineFlagValues } from '../flags/target/engine.js';
 import { SessionCommand } from './session-command.js';
@@ -22,15 +28,15 @@ export interface RegistryListing extends Pick<Registrations, 'registrations' | '
   readonly view: EngineView | undefined;
 }
 
-export const NO_EXPLANATION: Explanation = { unregistered: [], agent: 'unknown' };
+export const NO_EXPLANATION: Explanation = { unregistered: [], agent: 'unknown', filter: [] };
 /** The number of unregistered containers that are named on stderr. */
 const MAX_NAMED = 10;
 
 /** Adds the unregistered containers to an error, and suggests an agent if they have none. */
-export function withExplanation(error: ZkdError, { unregistered, agent }: Explanation): ZkdError {
+export function withExplanation(error: ZkdError, { unregistered, agent, filter }: Explanation): ZkdError {
   if (unregistered.length === 0) return error;
   return new ZkdError(error.code, error.message, {
-    suggestions: [...(agent === 'absent' ? [START_AGENT] : []), ...error.suggestions],
+    suggestions: [...(agent === 'absent' ? [startAgentCommand(filter)] : []), ...error.suggestions],
     details: { ...error.details, unregistered },
   });
 }
@@ -64,8 +70,21 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
     const explanation = await this.registryIdentity(engine)
       .then((identity) => explainUnregistered(session, engine, { view, registrations }, { ...query, ...identity }))
       .catch(ignoreError('The result is valid without its cause', { only: isUnavailable, fallback: NO_EXPLANATION }));
-    this.reportUnregistered(explanation.unregistered);
+    const isSelective = (query.service ?? query.name) !== undefined;
+    if (isSelective) this.reportUnregistered(explanation.unregistered);
+    else this.summarizeUnregistered(explanation.unregistered);
     return explanation;
+  }
+
+  /** Reports the containers of all services. The skipped ones share a line, because an engine may have many. */
+  protected summarizeUnregistered(unregistered: readonly Unregistered[]): void {
+    this.reportUnregistered(unregistered.filter(({ skipped }) => !skipped));
+    const names = new Set(unregistered.filter(({ skipped }) => skipped).map(({ container }) => container));
+    if (names.size === 0) return;
+    const count = formatCount(names.size, 'container');
+    this.output.printWarningOnce(
+      `Skipped ${count} of other ZooKeepers or outside the agent's filter; --json has the names and reasons`,
+    );
   }
 
   protected reportUnregistered(unregistered: readonly Unregistered[]): void {

@@ -32,8 +32,9 @@ import type { Absence } from '../flags/common/missing-ok.js';
 import { engineFlags, type EngineFlagValues } from '../flags/target/engine.js';
 import { adminUrlsOf, sessionFlags, type SessionFlagValues } from '../flags/target/session.js';
 import type { ShellContext } from '../shell/shell-context.js';
-import type { RegistryIdentity } from '../../services/registry/index.js';
+import type { SelectedRegistry } from '../../services/registry/index.js';
 import { findNamedEnsemble, findServingEnsemble, identifyTarget } from '../target/find-ensemble.js';
+import { SessionIdentity } from '../target/registry-identity.js';
 import { FIRST_SIDE } from '../target/side.js';
 import { isBeyondEngine, mayBeOnEngine, type Target } from '../target/target.js';
 import { WalkProgress } from '../terminal/walk-progress.js';
@@ -57,6 +58,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   static override baseFlags = { ...ZkdCommand.baseFlags, ...sessionFlags, ...engineFlags };
 
   protected readonly sessions = new OpenSessions();
+  protected readonly sessionIdentity = new SessionIdentity();
   #isEngineUnavailable = false;
   /** The latest session with the command's ensemble, or with the first ensemble if the command uses two. */
   #firstSide: ConnectedSession | undefined;
@@ -186,6 +188,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
     const canBorrow = shell !== undefined && (!flags['super-user'] || shell.target.flags['super-user'] === true);
     const connected = canBorrow ? await this.#borrow(shell) : await this.#openFirstSide(flags, signal);
     this.#firstSide = connected;
+    this.sessionIdentity.expire();
     return connected;
   }
 
@@ -249,8 +252,14 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   }
 
   /** Returns what identifies the selected ZooKeeper as the owner of containers and balancers on this engine. */
-  protected async registryIdentity(engine: Engine): Promise<RegistryIdentity> {
-    return identifyTarget(await this.targets.first(), this.targets.context, engine);
+  protected registryIdentity(engine: Engine): Promise<SelectedRegistry> {
+    return this.sessionIdentity.read(async () => ({
+      ...(await identifyTarget(await this.targets.first(), this.targets.context, engine)),
+      rivals: {
+        open: (options) => this.context.openSession({ ...options, signal: this.interruption() }),
+        warn: this.output.printWarningOnce,
+      },
+    }));
   }
 
   /**

@@ -27,6 +27,7 @@ import {
   type FailedDeliveryRollback,
   type DeliverySpec,
   type ReconcileRequest,
+  type SkippedContainer,
   type Turn,
 } from '../../services/configuration/index.js';
 import type { Engine } from '../../engine/index.js';
@@ -35,7 +36,6 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
 import { declareSelf, readDeclaration } from '../../servers/sessions/index.js';
 import { formatCount } from '../../runtime/text/plural.js';
-import type { RegistryIdentity } from '../../services/registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { retryStartFlag } from '../../cli/flags/common/unattended.js';
@@ -55,6 +55,8 @@ interface SyncResult {
   readonly version: string;
   /** The outcome for each container. In a dry run, these are the expected outcomes. */
   readonly containers: readonly SyncDocument[];
+  /** The running containers of other ZooKeepers and those that the agent's filter excludes, if there are any. */
+  readonly skipped?: readonly SkippedContainer[];
   readonly dryRun: boolean;
 }
 
@@ -105,6 +107,7 @@ Containers are updated one at a time, and each must be healthy again before the 
 
   #delivering: Promise<unknown> | undefined;
   #hasPrintedTarget = false;
+  #skips: Pick<SyncResult, 'skipped'> = {};
 
   async run(): Promise<SyncResult> {
     const { args, flags } = await this.parse(ConfigSync);
@@ -114,8 +117,22 @@ Containers are updated one at a time, and each must be healthy again before the 
     return this.retryStart(async () => {
       const warning = await describeLoneProfile(() => this.session(flags), flags.root, prefixes);
       if (warning !== undefined) this.output.printWarning(warning);
-      return this.#sync(flags, selector, source);
+      return this.#sync(flags, selector, source).catch((error: unknown) => {
+        throw this.#withSkips(error);
+      });
     });
+  }
+
+  #reportSkips(skipped: readonly SkippedContainer[]): void {
+    this.#skips = skipped.length > 0 ? { skipped } : {};
+    for (const { container, cause } of skipped)
+      this.output.printWarningOnce(`${container} is skipped, because ${cause}. To include it, use --target`);
+  }
+
+  #withSkips(error: unknown): unknown {
+    if (!this.#skips.skipped || !(error instanceof ZkdError)) return error;
+    const { code, message, cause, suggestions, details } = error;
+    return new ZkdError(code, message, { cause, suggestions, details: { ...details, ...this.#skips } });
   }
 
   async #sync(flags: SyncFlags, selector: DeliverySpec['selector'], source: DeliverySource): Promise<SyncResult> {
@@ -123,10 +140,8 @@ Containers are updated one at a time, and each must be healthy again before the 
     const roots = { root: flags.root, registry: flags.registry };
     const rules = { ...deliveryRulesOf(flags), isDefaultTimeout: !this.invocation.isSet('health-timeout') };
     const engine = await this.engine(flags);
-    const identity = selector.kind === 'service' ? await this.registryIdentity(engine) : undefined;
-    const createDrain = identity && (await loadDrain(identity, (text) => this.output.printWarning(text)));
-    const onSkip = (warning: string): void => this.targets.context.warn(warning);
-    const request: DeliverySpec = { ...rules, selector, source, roots, by, identity, onSkip, createDrain };
+    const forService = selector.kind === 'service' ? await this.#loadServiceSpec(engine) : {};
+    const request: DeliverySpec = { ...rules, selector, source, roots, by, ...forService };
     if (flags.watch && !this.isDryRun) {
       await this.#watch({ ...request, settleMs: flags.settle }, engine, flags);
       return { version: '', containers: [], dryRun: false };
@@ -165,7 +180,17 @@ Containers are updated one at a time, and each must be healthy again before the 
     const count = outcomes.filter(({ outcome }) => outcome === 'delivered').length;
     this.output.summarize(`${dryRun ? 'Would update' : 'Updated'} ${count} of ${outcomes.length} containers`);
     if (!dryRun) this.output.suggestNext(cmd`zkd config status`);
-    return { version, containers: outcomes.map(documentOf), dryRun };
+    return { version, containers: outcomes.map(documentOf), ...this.#skips, dryRun };
+  }
+
+  async #loadServiceSpec(engine: Engine): Promise<Pick<DeliverySpec, 'identify' | 'onSkip' | 'createDrain'>> {
+    const { InstanceRestartDrain } = await import('../../services/deployment/index.js');
+    const announce = (text: string): void => this.output.printWarning(text);
+    return {
+      identify: () => this.registryIdentity(engine),
+      onSkip: (skipped) => this.#reportSkips(skipped),
+      createDrain: (request) => new InstanceRestartDrain({ ...this.sessionIdentity.latest, ...request }, announce),
+    };
   }
 
   async #watch(request: ReconcileRequest, engine: Engine, flags: Flags): Promise<void> {
@@ -230,14 +255,6 @@ Containers are updated one at a time, and each must be healthy again before the 
 }
 
 type Format = Extract<DeliverySource, { kind: 'keys' }>['format'] | undefined;
-
-async function loadDrain(
-  identity: RegistryIdentity,
-  announce: (text: string) => void,
-): Promise<DeliverySpec['createDrain']> {
-  const { InstanceRestartDrain } = await import('../../services/deployment/index.js');
-  return (request) => new InstanceRestartDrain({ ...identity, ...request }, announce);
-}
 
 function documentOf({ container, paths, outcome, error }: DeliveryOutcome): SyncDocument {
   const failedRollback = failedRollbackOf(error);

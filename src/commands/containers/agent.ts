@@ -1,4 +1,4 @@
-import { boolean, option } from '@oclif/core/flags';
+import { boolean, option, string } from '@oclif/core/flags';
 import { findRegistryBalancers, runAgentWithBalancers } from '../../services/balancer/index.js';
 import { addressFlags, preferredNetworkFlag, recordFlags, rootFlag } from '../../cli/flags/services/registry.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
@@ -11,8 +11,10 @@ import { PLAIN_STYLE } from '../../cli/terminal/style.js';
 import { isInterruption, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import {
+  parseFilterTerm,
   planRegisterOnce,
   previewAgent,
+  toFilter,
   type AgentContext,
   type AgentLogEntry,
   type AgentRules,
@@ -57,7 +59,9 @@ const UNCOMPARED_FLAGS = new Set([
 
 /** Returns a digest of each flag in which two agents can differ. */
 function digestFlags(flags: AgentFlags): Record<string, string> {
-  const values: Record<string, unknown> = { ...flags, tag: repeatedValues(flags.tag).toSorted() };
+  // The state of an agent from an earlier release has no entry for the filter.
+  const filter = flags.filter && toFilter(flags.filter);
+  const values: Record<string, unknown> = { ...flags, filter, tag: repeatedValues(flags.tag).toSorted() };
   const compared = Object.entries(values).filter(([name, value]) => Boolean(value) && !UNCOMPARED_FLAGS.has(name));
   return Object.fromEntries(compared.map(([name, value]) => [name, digest(value)]));
 }
@@ -79,8 +83,8 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
   static override examples = [
     { description: 'Register the containers of this engine', command: '<%= config.bin %> containers agent' },
     {
-      description: 'Run the agent in the background',
-      command: '<%= config.bin %> containers agent --explicit --detach',
+      description: 'Run in the background, and register only the containers on one network',
+      command: '<%= config.bin %> containers agent --explicit --detach --filter network=zkd-zk',
     },
     {
       description: 'Register labelled containers only, for clients on other hosts',
@@ -93,6 +97,13 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
   ];
   static override flags = {
     explicit: boolean({ env: 'ZKD_EXPLICIT', summary: 'Register only containers that name a service.' }),
+    filter: string({
+      multiple: true,
+      multipleNonGreedy: true,
+      helpValue: 'KEY=VALUE',
+      parse: async (input) => parseFilterTerm(input),
+      summary: 'Register only containers with this label, network or name, as in "docker ps". Can be repeated.',
+    }),
     detach: boolean({
       summary: 'Continue in the background after the first registration pass.',
       exclusive: ['once', 'stop'],
@@ -144,7 +155,7 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
     const engine = await this.engine(flags);
     const { advertise, explicit: isExplicit, payload, network, root, resync: resyncMs, 'on-exit': onExit } = flags;
     const hostAddress = flags['host-address'] ?? engine.endpoint.remoteHost ?? undefined;
-    const flagRules: AgentRules = {
+    const rules: AgentRules = {
       advertise,
       isExplicit,
       payload,
@@ -154,6 +165,7 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
       onExit,
       hostAddress,
       tags: repeatedValues(flags.tag),
+      filter: toFilter(flags.filter ?? []),
     };
     if (advertise === 'host' && hostAddress === undefined)
       throw new ZkdError('usage', '--advertise host requires --host-address');
@@ -161,7 +173,6 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
       this.output.printWarning('Curator clients without Spring Cloud cannot read records with the Spring payload');
     const { background } = this.context;
     if (flags.detach && !background && !this.isDryRun) return this.#detach(flags);
-    const rules: AgentRules = { ...flagRules, ...(await this.registryIdentity(engine)) };
     if (flags.once) return this.#runOnce(flags, rules);
     if (this.isDryRun) return this.#preview(flags, rules);
     this.isStream = true;
@@ -171,10 +182,14 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
         engine,
         signal,
         open: () => this.session(flags),
+        identify: () => this.registryIdentity(engine),
         log: (entry) => this.#printEntry(entry),
       };
       const context = background ? await enterBackground(background, await this.#openStore(), base) : base;
-      await runAgentWithBalancers(rules, context, (name, synced) => renderSynced(name, synced, PLAIN_STYLE));
+      await runAgentWithBalancers(rules, context, {
+        describeSync: (name, synced) => renderSynced(name, synced, PLAIN_STYLE),
+        render: (text) => this.output.suggestions.render([text]).join(' '),
+      });
     });
     return {};
   }
@@ -223,9 +238,11 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
   }
 
   async #runOnce(flags: Parameters<typeof this.session>[0], rules: AgentRules): Promise<PassResult> {
-    const result = await this.inSession(flags, async (session) =>
-      this.execute(await planRegisterOnce(rules, await this.engine(flags), session)),
-    );
+    const result = await this.inSession(flags, async (session) => {
+      const engine = await this.engine(flags);
+      const identity = await this.registryIdentity(engine);
+      return this.execute(await planRegisterOnce({ ...rules, ...identity }, engine, session));
+    });
     if (result.problems.length > 0) this.setExitCode('partial');
     return this.#printResult(result);
   }
@@ -233,8 +250,9 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
   #preview(flags: Parameters<typeof this.session>[0], rules: AgentRules): Promise<PassResult> {
     return this.inSession(flags, async (session) => {
       const engine = await this.engine(flags);
-      const result = this.#printResult(await previewAgent(rules, engine, session));
-      const balancers = await findRegistryBalancers(session, engine, rules);
+      const identity = await this.registryIdentity(engine);
+      const result = this.#printResult(await previewAgent({ ...rules, ...identity }, engine, session));
+      const balancers = await findRegistryBalancers(session, engine, identity);
       for (const { name } of balancers)
         this.output.printInfo(`An agent also keeps the servers of balancer "${name}" up to date`);
       return result;

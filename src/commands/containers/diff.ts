@@ -28,7 +28,7 @@ export default class ContainersDiff extends RegistryCommand<DiffResult> {
     'denied',
   ];
   static override summary = 'Compare the registry with the running containers.';
-  static override description = `Reports containers that are not registered, and records that are outdated, duplicated or invalid. Exits with 10 if there is a difference. Pass the same flags as to "zkd containers agent", because they decide which records are expected.`;
+  static override description = `Reports containers that are not registered, and records that are outdated, duplicated or invalid. Exits with 10 if there is a difference. Pass the same flags as to "zkd containers agent", because they decide which records are expected. The agent's --filter applies by itself.`;
   static override examples = [
     { description: 'Check whether the registry is up to date', command: '<%= config.bin %> containers diff' },
     {
@@ -65,7 +65,7 @@ export default class ContainersDiff extends RegistryCommand<DiffResult> {
     for (const { container, problem } of problems) this.output.printWarning(`${container}: ${problem}`);
     const isReported = ({ container, cause }: Unregistered): boolean =>
       problems.some((entry) => entry.container === container && cause.includes(entry.problem));
-    this.reportUnregistered(unregistered.filter((entry) => !isReported(entry)));
+    this.summarizeUnregistered(unregistered.filter((entry) => !isReported(entry)));
     for (const path of denied) this.output.printWarning(`"${path}" was not compared: no permission to read it`);
     if (denied.length > 0) this.setExitCode('partial');
     if (drift.length > 0) this.setExitCode('negative');

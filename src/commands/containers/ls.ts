@@ -6,7 +6,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import {
   describeTags,
   listEvidentlyUnregistered,
-  START_AGENT,
+  startAgentCommand,
   withTags,
   type Explanation,
   type Registration,
@@ -14,6 +14,7 @@ import {
   type Unregistered,
 } from '../../services/registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
 interface LsResult {
   readonly containers: readonly Registration[];
@@ -47,13 +48,13 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     const { args, flags } = await this.parse(ContainersLs);
     const { tag: tags = [] } = flags;
     const query = { root: flags.root, service: args.service };
-    const { unfiltered, unregistered, agent } = await this.inSession(flags, async (session) => {
+    const { unfiltered, unregistered, agent, filter } = await this.inSession(flags, async (session) => {
       const listing = await this.registrations(flags, session, query);
       const isEmpty = listing.registrations.length === 0;
       if (isEmpty) await this.warnIfChrootIsMissing(session);
       const explanation = isEmpty
         ? await this.explainMissing(flags, session, listing, query)
-        : await this.#explainWithoutRequests(listing, query);
+        : await this.#explainFromListing(session, listing, query);
       return { unfiltered: listing.registrations, ...explanation };
     });
     const registrations = withTags(unfiltered, tags);
@@ -66,22 +67,23 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
       const explanation = `No instance is${describeTags(tags)}`;
       this.output.explainIfEmpty(registrations, { explanation, next: cmd`zkd containers ls --output wide` });
     } else if (agent === 'absent') {
-      this.output.explainIfEmpty(registrations, { explanation: NOTHING_FOUND.absent, next: START_AGENT });
+      this.output.explainIfEmpty(registrations, { explanation: NOTHING_FOUND.absent, next: startAgentCommand(filter) });
     } else {
       this.output.printInfo(NOTHING_FOUND[agent]);
     }
     return result;
   }
 
-  async #explainWithoutRequests(
+  async #explainFromListing(
+    session: ZooKeeperSession,
     { view, registrations, denied }: RegistryListing,
     query: RegistryQuery,
   ): Promise<Explanation> {
     if (!view || denied.length > 0) return NO_EXPLANATION;
     const target = await this.targets.first();
     const cluster = target.kind === 'ensemble' ? target.cluster : this.targets.selection.cluster;
-    const unregistered = listEvidentlyUnregistered({ view, registrations }, { ...query, cluster });
+    const unregistered = await listEvidentlyUnregistered(session, { view, registrations }, { ...query, cluster });
     this.reportUnregistered(unregistered);
-    return { unregistered, agent: 'unknown' };
+    return { ...NO_EXPLANATION, unregistered };
   }
 }

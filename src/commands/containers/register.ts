@@ -77,10 +77,12 @@ export default class ContainersRegister extends SessionCommand<RegisterResult> {
     const { service, port, id, advertise, network, root, weight = 1, payload, persistent: isPersistent } = flags;
     const engine = await this.engine(flags);
     const hostAddress = flags['host-address'] ?? engine.endpoint.remoteHost ?? undefined;
+    const idSource = this.invocation.isExplicit('id') ? '--id' : 'ZKD_ID';
     const request = {
       root,
       service,
       id,
+      idSource: id === undefined ? undefined : idSource,
       port,
       advertise,
       network,

@@ -7,11 +7,11 @@ import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import {
   chooseInstance,
+  describeAgentWait,
   findShortage,
   selectEndpoints,
   selectUsable,
   STRATEGIES,
-  WAITING_FOR_AGENT,
   withTags,
   type AddressedRegistration,
   type Explanation,
@@ -128,7 +128,7 @@ The address is a TCP port, unless the service has only UDP ports or you pass --t
         explanation = await this.explainMissing(flags, session, listing, { root, service });
         explainedAtMs = performance.now();
         const needsAgent = explanation.agent === 'absent' && explanation.unregistered.length > 0;
-        if (flags.wait && needsAgent) this.output.printWarningOnce(WAITING_FOR_AGENT);
+        if (flags.wait && needsAgent) this.output.printWarningOnce(describeAgentWait(explanation.filter));
       }
       if (shortage) return withExplanation(shortage, explanation);
       if (flags.all) return selectUsable(candidates);

@@ -19,12 +19,13 @@ import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import type { Engine } from '../../engine/index.js';
-import { ZkdError } from '../../errors.js';
+import { isInterruption, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import {
   awaitStable,
   checkRun,
   CONNECT_VARIABLE,
+  describeExcluded,
   fullNetworkName,
   parseIdentity,
   planContainers,
@@ -39,6 +40,7 @@ import {
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { isLoopback } from '../../runtime/loopback.js';
 import { step } from '../../runtime/step-observer.js';
 import { formatCount } from '../../runtime/text/plural.js';
@@ -63,6 +65,9 @@ interface ContainersRunResult extends RunResult {
 interface ContainersRunDryRun extends RunPreview {
   readonly dryRun: boolean;
 }
+
+/** How long a command without `--wait` tries to read the agent's filter. */
+const FILTER_TIMEOUT_MS = 1000;
 
 export default class ContainersRun extends SessionCommand<ContainersRunResult | ContainersRunDryRun> {
   static override exits: readonly ExitCodeName[] = [
@@ -166,10 +171,24 @@ Running the command again creates missing containers, and starts or reconnects e
       return { ...result, dryRun: true };
     }
     if (session) await this.#waitForRegistrations(session, engine, result, flags);
+    else await this.#warnAboutFilter(engine, result, flags);
     for (const { name, action } of result.containers)
       this.output.summarize(`${this.output.style.stdout.strong(name)}: ${action}`);
     this.output.suggestNext(cmd`zkd containers ls ${desired.service}`);
     return { ...result, dryRun: false };
+  }
+
+  /** This machine may not reach the addresses that the containers use, so a failure is ignored. */
+  async #warnAboutFilter(engine: Engine, { containers }: RunResult, flags: TargetFlags): Promise<void> {
+    const ids = containers.map(({ id }) => id);
+    const check = async (): Promise<void> => {
+      const connection = await this.connection({ ...flags, timeout: FILTER_TIMEOUT_MS });
+      const { session } = await this.sessions.open(connection, { signal: this.interruption() });
+      for (const warning of await describeExcluded(session, engine, flags.root, ids)) this.output.printWarning(warning);
+    };
+    await check().catch(
+      ignoreError('The containers run without ZooKeeper', { only: (error) => !isInterruption(error) }),
+    );
   }
 
   async #waitForRegistrations(

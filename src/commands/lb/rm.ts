@@ -1,6 +1,12 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
-import { getBalancer, describeRegistry, planRemoval, type RemovalScope } from '../../services/balancer/index.js';
+import {
+  getBalancer,
+  describeRegistry,
+  planRemoval,
+  type RemovalScope,
+  type SparedBalancer,
+} from '../../services/balancer/index.js';
 import { parseIdentity } from '../../services/registry/index.js';
 import { findRemote, type Remote } from '../../servers/remotes/index.js';
 import { ZkdCommand } from '../../cli/base/base-command.js';
@@ -8,6 +14,7 @@ import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { engineFlags } from '../../cli/flags/target/engine.js';
 import { rejectOtherEngine } from '../../cli/target/remote-engine.js';
 import type { Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { missingOkFlag } from '../../cli/flags/common/missing-ok.js';
 
@@ -15,6 +22,8 @@ interface RmResult {
   readonly balancer: string;
   readonly service: string;
   readonly changed: boolean;
+  /** With --missing-ok, the service's balancers that were spared, if there are any. */
+  readonly skipped?: readonly SparedBalancer[];
   readonly dryRun: boolean;
 }
 
@@ -23,7 +32,7 @@ export default class LbRm extends ZkdCommand<RmResult> {
   static override changes = true;
   static override summary = 'Remove a load balancer.';
   static override description = `Removes the load balancer's container, which closes its connections. A running load balancer requires --force. The service's containers and their records are not affected.
-If ZKD_CLUSTER is set, the name of a service does not select the load balancer of another ensemble that still exists.`;
+If ZKD_CLUSTER or ZKD_CONNECT is set, the name of a service does not select the load balancer of another ZooKeeper that still exists.`;
   static override examples = [
     { description: 'Remove the load balancer of the service web', command: '<%= config.bin %> lb rm web --force' },
     { description: 'Select it by the name of its container', command: '<%= config.bin %> lb rm zkd-lb-web --force' },
@@ -62,8 +71,14 @@ If ZKD_CLUSTER is set, the name of a service does not select the load balancer o
     }
     const engine = await this.engine(flags);
     const scope = await this.#readScope(flags.cluster, engine);
-    const balancer = await this.allowMissing({ balancer: args.name }, () => getBalancer(engine, args.name, scope));
-    if (!balancer) return { balancer: args.name, service: args.name, changed: false, dryRun: this.isDryRun };
+    let skipped: RmResult['skipped'];
+    const balancer = await this.allowMissing({ balancer: args.name }, () =>
+      getBalancer(engine, args.name, scope).catch((error: unknown) => {
+        if (error instanceof ZkdError) skipped = error.details['skipped'] as RmResult['skipped'];
+        throw error;
+      }),
+    );
+    if (!balancer) return { balancer: args.name, service: args.name, changed: false, skipped, dryRun: this.isDryRun };
     const { name, creation } = balancer;
     this.output.targetName = describeRegistry(creation.registry);
     await this.execute(await planRemoval(engine, balancer, { force: flags.force }));
@@ -86,6 +101,6 @@ If ZKD_CLUSTER is set, the name of a service does not select the load balancer o
     // With both variables, `lb up --network` has used the connection string.
     const connectVariable = isOnlyGuard ? env['ZKD_CONNECT'] : undefined;
     const { connect } = parseIdentity(cluster, remote?.connect ?? connectVariable);
-    return { cluster, connect, isOnlyGuard };
+    return { cluster, connect, isOnlyGuard, rivals: { open: (options) => this.context.openSession(options) } };
   }
 }

@@ -13,7 +13,7 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { identifyRegistry } from '../../services/registry/index.js';
+import { identifyRegistry, type SelectedRegistry } from '../../services/registry/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { retryStartFlag } from '../../cli/flags/common/unattended.js';
@@ -87,27 +87,32 @@ export default class LbSync extends SessionCommand<SyncResult> {
     this.isStream = true;
     this.runsUntilInterrupted = true;
     const engine = await this.engine(flags);
-    const { registry, windowMs } = await this.inSession(flags, async (session) => {
-      const identity = await this.registryIdentity(engine);
-      const followers = await findRegistryBalancers(session, engine, identity, names);
+    const first = await this.inSession(flags, async (session) => {
+      const followers = await findRegistryBalancers(session, engine, await this.registryIdentity(engine), names);
       const registryId = await identifyRegistry(session);
       this.output.printInfo(this.output.withTarget(`Watching: ${formatCount(followers.length, 'balancer')}`));
-      return { registry: { ...identity, registryId }, windowMs: session.timeoutMs };
+      return { session, registryId };
     });
+    let { session: latest, registryId } = first;
     // The id is read for each session, because a restore may have changed it.
     const open = async (): Promise<ZooKeeperSession> => {
       const session = await this.session(flags);
-      registry.registryId = await identifyRegistry(session).catch(
-        ignoreError('The last known id is used', { fallback: registry.registryId }),
+      latest = session;
+      registryId = await identifyRegistry(session).catch(
+        ignoreError('The last known id is used', { fallback: registryId }),
       );
       return session;
+    };
+    const registry = async (isIdle: boolean): Promise<SelectedRegistry> => {
+      if (isIdle && latest.state !== 'connected') await open().catch(ignoreError('The next pass tries again'));
+      return { ...(await this.registryIdentity(engine)), registryId };
     };
     await this.stream((signal) =>
       reconcileBalancers({
         engine,
         open,
-        registry: () => registry,
-        windowMs,
+        registry,
+        windowMs: first.session.timeoutMs,
         isSelected: ({ name, creation }) =>
           names.length === 0 || names.includes(name) || names.includes(creation.service),
         signal,
@@ -126,6 +131,7 @@ export default class LbSync extends SessionCommand<SyncResult> {
         written.catch(ignoreError('The command exits anyway after an interruption'));
       },
       failed: (name, error) => this.output.printWarning(`${name}: ${messageOf(error)}`),
+      skipped: (warning) => this.output.printWarning(warning),
       recovered: (name) => this.output.printInfo(`${name}: recovered`),
       connection: (isConnected) =>
         this.output.printInfo(

@@ -120,10 +120,11 @@ Run the command again to change a setting; those that you omit keep their values
     const engine = await this.engine(flags);
     const target = await this.targets.first();
     const session = await this.session({ ...flags, timeout: Math.min(flags.timeout, CONNECT_TIMEOUT_MS) });
-    const { cluster = null } = await this.registryIdentity(engine);
+    const { cluster = null, rivals } = await this.registryIdentity(engine);
     const options: UpOptions = {
       service: args.service,
       name: flags.name,
+      rivals,
       registry: {
         cluster,
         connect: target.kind === 'ensemble' ? null : formatConnectString(target.connect),

@@ -4,14 +4,20 @@ import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { findStoppedContainers } from '../../servers/access/index.js';
-import { locateServers, ownershipOf, type RegistryIdentity } from '../registry/index.js';
+import { locateServers, ownershipOf, type RegistryIdentity, type SelectedRegistry } from '../registry/index.js';
+import { readClaim } from './claim.js';
 import { describeRegistry, identityOf } from './model/settings.js';
 import { findBalancers, type Balancer } from './observe.js';
 import { balancerNotFoundError, selectBalancers } from './remove.js';
 
-export interface RemovalScope extends RegistryIdentity {
-  /** Whether the scope is from variables. ZKD_CLUSTER only spares balancers of other ZooKeepers that exist. */
+export interface RemovalScope extends SelectedRegistry {
+  /** Whether the scope is from variables, which only spare the balancers of other ZooKeepers that exist. */
   readonly isOnlyGuard: boolean;
+}
+
+export interface SparedBalancer {
+  readonly container: string;
+  readonly cause: string;
 }
 
 /**
@@ -45,8 +51,16 @@ async function selectInScope(engine: Engine, balancers: Balancer[], scope: Remov
     return hasName || ownershipOf(owner, byAddress) === 'own';
   });
   if (own.length > 0 || !scope.isOnlyGuard) return own;
-  if (name === undefined) return balancers;
-  const areProtected = await Promise.all(owners.map((owner) => existsOnEngine(engine, owner)));
+  const isProtected = async ({ creation }: Balancer, index: number): Promise<boolean> => {
+    const owner = owners[index] ?? {};
+    if (name !== undefined) return existsOnEngine(engine, owner);
+    if (ownershipOf(owner, byAddress) !== 'other') return false;
+    if (identityOf(creation.registry).cluster !== undefined) return existsOnEngine(engine, owner);
+    // An unrelated ZooKeeper may have got the port that the balancer has stored.
+    const { kind } = await readClaim(engine, owner, scope.rivals);
+    return kind === 'id' || kind === 'agent';
+  };
+  const areProtected = await Promise.all(balancers.map(isProtected));
   // Sparing one of several must not make zkd guess that another is meant.
   return areProtected.every(Boolean) ? [] : balancers;
 }
@@ -60,13 +74,14 @@ async function existsOnEngine(engine: Engine, { cluster, unmanaged, connect }: R
 
 function sparedError(service: string, spared: readonly Balancer[], { cluster, isOnlyGuard }: RemovalScope): ZkdError {
   const source = isOnlyGuard ? 'ZKD_CLUSTER' : '--cluster';
+  const selection = cluster === undefined ? 'the ZooKeeper in ZKD_CONNECT' : `"${cluster}" (${source})`;
+  const skipped = spared.map(({ name, creation }): SparedBalancer => ({
+    container: name,
+    cause: `it belongs to ${describeRegistry(creation.registry)}`,
+  }));
   const owners = spared.map(({ name, creation }) => `"${name}" belongs to ${describeRegistry(creation.registry)}`);
-  return new ZkdError(
-    'not-found',
-    `Service "${service}" has no balancer for "${cluster}" (${source}): ${owners.join(', ')}`,
-    {
-      suggestions: [cmd`zkd lb ls`, "To remove the balancer of another ZooKeeper, pass its container's name"],
-      details: { balancer: service, balancers: spared.map(({ name }) => name) },
-    },
-  );
+  return new ZkdError('not-found', `Service "${service}" has no balancer for ${selection}: ${owners.join(', ')}`, {
+    suggestions: [cmd`zkd lb ls`, "To remove the balancer of another ZooKeeper, pass its container's name"],
+    details: { balancer: service, balancers: spared.map(({ name }) => name), skipped },
+  });
 }

@@ -1,24 +1,104 @@
 /** Decides which balancers get their servers from the selected ZooKeeper. */
 import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { locateServers, ownershipOf, type RegistryIdentity } from '../registry/index.js';
+import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
+import {
+  claimsAddresses,
+  describeIdentity,
+  hasKnownServers,
+  locateServers,
+  ownershipOf,
+  type RegistryIdentity,
+  type SelectedRegistry,
+} from '../registry/index.js';
+import { readClaim } from './claim.js';
 import { describeRegistry, identityOf } from './model/settings.js';
 import { asBalancer, newerBalancerError, type Balancer } from './observe.js';
 import type { UpRequest } from './up-request.js';
 
-async function follows(engine: Engine, { creation }: Balancer, selected: RegistryIdentity): Promise<boolean> {
+export interface FollowedZooKeeper extends SelectedRegistry {
+  /** Whether this process is the agent of that ZooKeeper. */
+  readonly isAgent?: boolean;
+}
+
+/** Why a balancer that may belong to the selected ZooKeeper is not updated. */
+export interface BalancerSkip {
+  readonly cause: string;
+  /** Whether a later check may have another result, because this one had none. */
+  readonly isUndecided: boolean;
+}
+
+/** A balancer whose stored address and registry id lead to different servers. */
+interface Contest {
+  /** The servers that now have the address. */
+  readonly holder: RegistryIdentity;
+}
+
+/** Whose a balancer is, as far as its label and the engine show that. */
+export type Standing = 'own' | 'other' | Contest;
+
+export async function readStanding(
+  engine: Engine,
+  { creation }: Balancer,
+  selected: FollowedZooKeeper,
+): Promise<Standing> {
   const followed = identityOf(creation.registry);
-  if (ownershipOf(followed, selected) !== 'own') return false;
-  if (ownershipOf({ ...followed, registryId: undefined }, selected) === 'own') return true;
-  // Only the id speaks for it, and a copy of a ZooKeeper's data has the same id.
-  return ownershipOf(await locateServers(engine, followed), selected) === 'own';
+  const byName = compareWithoutId(followed, selected);
+  if (byName !== 'unknown') return byName;
+  const hasId = followed.registryId === selected.registryId;
+  if (!hasId && !claimsAddresses(selected)) return 'other';
+  const holder = await locateServers(engine, followed);
+  const isLocated = hasKnownServers(holder) && !hasKnownServers(followed);
+  if (!isLocated) return ownershipOf(holder, selected) === 'own' ? 'own' : 'other';
+  if (compareWithoutId(holder, selected) === 'own') return hasId || selected.isAgent ? 'own' : { holder };
+  // The ownership is unknown for another chroot on the same servers.
+  return hasId && ownershipOf(holder, selected) !== 'unknown' ? { holder } : 'other';
+}
+
+/** A copy of a ZooKeeper's data has the same id, and a recreated ZooKeeper has another. */
+const compareWithoutId = (owner: RegistryIdentity, selected: RegistryIdentity): ReturnType<typeof ownershipOf> =>
+  ownershipOf({ ...owner, registryId: undefined }, selected);
+
+/** Asks the holder of the address for its claim. Returns undefined if the balancer follows the selected ZooKeeper. */
+export async function decideContest(
+  engine: Engine,
+  { holder }: Contest,
+  selected: SelectedRegistry,
+): Promise<BalancerSkip | undefined> {
+  const claim = await readClaim(engine, holder, selected.rivals);
+  const relation = compareWithoutId(holder, selected);
+  if (relation === 'own')
+    return ['id', 'agent'].includes(claim.kind)
+      ? undefined
+      : { cause: 'it has the id of another registry', isUndecided: false };
+  // The holder may be another member of the selected ensemble, unless it has another id.
+  const isUnclaimed = relation === 'unknown' ? claim.kind !== 'agent' : claim.kind === 'none';
+  if (isUnclaimed) return undefined;
+  const subject = `its stored address leads to ${describeIdentity(holder)}`;
+  if (claim.kind === 'unknown')
+    return { cause: `${subject}, and zkd cannot check whether it belongs there (${claim.cause})`, isUndecided: true };
+  const reason = claim.kind === 'id' ? 'which has the same registry id' : 'whose agent updates it';
+  return { cause: `${subject}, ${reason}`, isUndecided: false };
+}
+
+const describeRepair = (name: string): Advice =>
+  advice`If it belongs to the selected ZooKeeper, remove it, and then repeat its "zkd lb up" with the current address: ${cmd`zkd lb rm ${name} --force`}`;
+
+export const describeSkip = (name: string, { cause }: BalancerSkip): Advice =>
+  advice`${name}: it is not updated, because ${cause}. ${describeRepair(name)}`;
+
+async function follows(engine: Engine, balancer: Balancer, selected: SelectedRegistry): Promise<boolean> {
+  const standing = await readStanding(engine, balancer, selected);
+  if (typeof standing === 'string') return standing === 'own';
+  const skip = await decideContest(engine, standing, selected);
+  if (skip?.isUndecided) selected.rivals?.warn?.(describeSkip(balancer.name, skip));
+  return skip === undefined;
 }
 
 export async function selectFollowers(
   engine: Engine,
   balancers: readonly Balancer[],
-  selected: RegistryIdentity,
+  selected: SelectedRegistry,
 ): Promise<Balancer[]> {
   const results = await Promise.all(balancers.map((balancer) => follows(engine, balancer, selected)));
   return balancers.filter((_, index) => results[index]);
@@ -28,7 +108,7 @@ export async function selectFollowers(
 export async function requireMatchingBalancer(
   engine: Engine,
   container: ContainerSummary,
-  { service, registry }: UpRequest,
+  { service, registry, rivals }: UpRequest,
 ): Promise<Balancer> {
   const { name } = container;
   const conflict = (description: string, suggestions: readonly Suggestion[]): ZkdError =>
@@ -40,7 +120,7 @@ export async function requireMatchingBalancer(
   if (!balancer) throw newerBalancerError(container) ?? conflict('not a zkd balancer', ['--name NAME']);
   const { creation } = balancer;
   const selected = await locateServers(engine, identityOf(registry));
-  const isOwn = await follows(engine, balancer, selected);
+  const isOwn = await follows(engine, balancer, { ...selected, rivals });
   const remedies = [
     '--name NAME',
     isOwn ? cmd`zkd lb rm ${name} --force` : 'If nobody needs that balancer, remove it with "zkd lb rm"',

@@ -13,15 +13,23 @@ import {
   servicePath,
   STOP_GRACE_MS,
   type AddressedRegistration,
-  type RegistryIdentity,
   type RegistryView,
 } from '../registry/index.js';
 import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import { ReconcileLoop, RESYNC_MS } from '../../runtime/async/reconcile-loop.js';
 import { PauseDetector } from '../../runtime/process/pause-detector.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { LABEL, ROLE } from './model/names.js';
-import { selectFollowers } from './followers.js';
+import { describeRegistry } from './model/settings.js';
+import {
+  decideContest,
+  describeSkip,
+  readStanding,
+  type BalancerSkip,
+  type FollowedZooKeeper,
+  type Standing,
+} from './followers.js';
 import { findBalancers, type Balancer } from './observe.js';
 import { selectBalanced, serverKey } from './servers/servers.js';
 import { syncBalancer, type SyncOutcome } from './sync.js';
@@ -31,8 +39,11 @@ export interface ReconcileRequest {
   readonly engine: Engine;
   /** Opens a session; called again after the session is lost. */
   readonly open: () => Promise<ZooKeeperSession>;
-  /** Returns the registry's current identity. Balancers that follow another registry are not changed. */
-  readonly registry: () => RegistryIdentity;
+  /**
+   * Returns the registry's current identity. Balancers that follow another registry are not changed. With `isIdle`, the
+   * reconciliation has no session that would notice a change.
+   */
+  readonly registry: (isIdle: boolean) => Promise<FollowedZooKeeper>;
   /** The ZooKeeper session timeout. Servers that disappear within this time may have a common cause. */
   readonly windowMs: number;
   /** Selects the balancers to reconcile; all if absent. */
@@ -46,7 +57,9 @@ export interface ReconcileLog {
   readonly synced: (balancer: Balancer, synced: SyncOutcome) => void;
   /** Called once for each error message, until the balancer recovers. */
   readonly failed: (name: string, error: unknown) => void;
-  /** Called when a balancer is in sync again after a failure. */
+  /** Called once when a balancer that was updated before, or that may belong to the registry, is left alone. */
+  readonly skipped: (warning: Suggestion) => void;
+  /** Called when a balancer is in sync again after a failure or a skip. */
   readonly recovered: (name: string) => void;
   /** Called when the connection to the registry is lost or restored. */
   readonly connection: (isConnected: boolean) => void;
@@ -72,6 +85,8 @@ class Reconciler {
   readonly #request: ReconcileRequest;
   readonly #roots = new Map<string, WatchedRoot>();
   readonly #lastErrors = new Map<string, string>();
+  /** The latest decision about each balancer, by container id. Those of other registries have none. */
+  readonly #decisions = new Map<string, 'updated' | 'skipped' | 'undecided'>();
   readonly #backoffs = new Map<string, RetryBackoff>();
   /** The names of the balancers whose HAProxy did not respond in their last pass. */
   readonly #unresponsive = new Set<string>();
@@ -134,7 +149,9 @@ class Reconciler {
     try {
       const all = await findBalancers(engine);
       this.#reportRecovery(ENGINE_SUBJECT);
-      const selected = await selectFollowers(engine, all.filter(isSelected), registry());
+      const followed = await registry(this.#roots.size === 0);
+      const standings = await this.#readStandings(all.filter(isSelected), followed);
+      const selected = [...standings.keys()];
       this.#followRoots(new Set(selected.map(({ creation }) => creation.registry.root)));
       const activeNames = new Set([REGISTRY_SUBJECT, ...selected.map(({ name }) => name)]);
       for (const name of this.#lastErrors.keys()) if (!activeNames.has(name)) this.#lastErrors.delete(name);
@@ -142,7 +159,8 @@ class Reconciler {
       // A balancer that starts again must not inherit the delay from before its stop.
       const running = selected.filter(({ container }) => container.state === 'running').map(({ name }) => name);
       for (const name of this.#backoffs.keys()) if (!running.includes(name)) this.#backoffs.delete(name);
-      for (const balancer of selected) this.#start(balancer);
+      for (const [balancer, standing] of standings)
+        this.#start(balancer, () => this.#check(balancer, standing, followed));
     } catch (error) {
       if (signal.aborted) return;
       this.#reportFailure(ENGINE_SUBJECT, error);
@@ -150,18 +168,57 @@ class Reconciler {
     }
   }
 
+  /** Returns the balancers that may follow the registry, and reports those that no longer do. */
+  async #readStandings(balancers: readonly Balancer[], followed: FollowedZooKeeper): Promise<Map<Balancer, Standing>> {
+    const { engine, log } = this.#request;
+    const standings = new Map<Balancer, Standing>();
+    for (const id of this.#decisions.keys())
+      if (!balancers.some(({ container }) => container.id === id)) this.#decisions.delete(id);
+    for (const balancer of balancers) {
+      const { name, container, creation } = balancer;
+      const standing = await readStanding(engine, balancer, followed);
+      if (standing !== 'other') {
+        standings.set(balancer, standing);
+      } else if (this.#decisions.get(container.id) === 'updated') {
+        this.#decisions.set(container.id, 'skipped');
+        log.skipped(
+          `${name}: it is no longer updated, because it follows another registry: ${describeRegistry(creation.registry)}`,
+        );
+      }
+    }
+    return standings;
+  }
+
+  /** Returns why a balancer must not be updated now, and reports each change of that decision. */
+  async #check(
+    { name, container }: Balancer,
+    standing: Standing,
+    followed: FollowedZooKeeper,
+  ): Promise<BalancerSkip | undefined> {
+    const { engine, log } = this.#request;
+    const skip = typeof standing === 'string' ? undefined : await decideContest(engine, standing, followed);
+    const before = this.#decisions.get(container.id) ?? 'updated';
+    const skipKind = skip?.isUndecided ? 'undecided' : 'skipped';
+    const decision = skip ? skipKind : 'updated';
+    this.#decisions.set(container.id, decision);
+    if (decision === before) return skip;
+    if (skip) log.skipped(describeSkip(name, skip));
+    else log.recovered(name);
+    return skip;
+  }
+
   /**
    * Starts to reconcile one balancer, independently of the others. If it is already being reconciled, schedules another
    * pass for afterwards.
    */
-  #start(balancer: Balancer): void {
+  #start(balancer: Balancer, check: () => Promise<BalancerSkip | undefined>): void {
     const { id } = balancer.container;
     if (this.#reconciling.has(id)) {
       this.#pending.add(id);
       return;
     }
     this.#reconciling.add(id);
-    void this.#reconcile(balancer).then((againAtMs) => {
+    void this.#reconcile(balancer, check).then((againAtMs) => {
       this.#reconciling.delete(id);
       const isPending = this.#pending.delete(id);
       this.#nextPassAtMs.set(id, isPending ? Date.now() : againAtMs);
@@ -170,13 +227,16 @@ class Reconciler {
   }
 
   /** Reconciles one balancer and returns when its next pass is due. */
-  async #reconcile(balancer: Balancer): Promise<number> {
+  async #reconcile(balancer: Balancer, check: () => Promise<BalancerSkip | undefined>): Promise<number> {
     const { name, container, creation } = balancer;
     const { engine, windowMs, log, signal } = this.#request;
     const watched = this.#roots.get(creation.registry.root);
-    const view = watched?.view;
     const wasUnresponsive = this.#unresponsive.delete(name);
     try {
+      // This may wait for another ZooKeeper, which must not delay the other balancers.
+      const skip = await check();
+      if (skip) return skip.isUndecided ? this.#nextRetryAtMs(name) : Infinity;
+      const view = watched?.view;
       if (container.state === 'exited') await startAfterBoot(engine, container.id);
       // An event will trigger a pass when the container starts.
       if (!watched || !view || container.state !== 'running') return Infinity;

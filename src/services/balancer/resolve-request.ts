@@ -8,7 +8,7 @@ import type { FollowedRegistry } from './model/settings.js';
 import type { UpRequest } from './up-request.js';
 
 /** The balancer as the user has described it. Settings that are undefined keep their current value. */
-export interface UpOptions extends Pick<UpRequest, 'service' | 'name' | 'pull' | 'timeoutMs'> {
+export interface UpOptions extends Pick<UpRequest, 'service' | 'name' | 'rivals' | 'pull' | 'timeoutMs'> {
   readonly registry: Omit<FollowedRegistry, 'id'>;
   /** The explicit settings. The network may be the short name from a compose file. */
   readonly settings: Omit<UpRequest['explicit'], 'certificate'>;

@@ -6,7 +6,7 @@ import {
   listRegistrations,
   servicePath,
   type AddressedRegistration,
-  type RegistryIdentity,
+  type SelectedRegistry,
 } from '../registry/index.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
@@ -34,14 +34,14 @@ export interface SyncedBalancer {
 export async function findRegistryBalancers(
   session: ZooKeeperSession,
   engine: Engine,
-  selected: RegistryIdentity,
+  selected: SelectedRegistry,
   names: readonly string[] = [],
 ): Promise<Balancer[]> {
   const [all, registryId] = await Promise.all([findBalancers(engine), findRegistryId(session)]);
-  const followers = await selectFollowers(engine, all, { ...selected, registryId });
-  if (names.length === 0) return followers;
+  const candidates = names.length === 0 ? all : selectBalancers(all, names);
+  const followers = await selectFollowers(engine, candidates, { ...selected, registryId });
   const missing = names.find((name) => selectBalancers(followers, [name]).length === 0);
-  if (missing === undefined) return selectBalancers(followers, names);
+  if (missing === undefined) return followers;
   const [other] = selectBalancers(all, [missing]);
   throw other ? otherRegistryError(other) : await balancerNotFoundError(engine, missing);
 }

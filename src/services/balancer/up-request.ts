@@ -1,6 +1,6 @@
 /** The request, context and result of `lb up`. */
 import type { Labels } from '../../engine/index.js';
-import type { AddressedRegistration } from '../registry/index.js';
+import type { AddressedRegistration, RivalAccess } from '../registry/index.js';
 import type { Certificate } from './model/certificate.js';
 import type { BalancerSummary } from './describe.js';
 import type { FollowedRegistry, LiveSettings, Publication } from './model/settings.js';
@@ -12,6 +12,7 @@ export interface UpRequest {
   /** Name of the container; derived from the service's name if absent. */
   readonly name?: string;
   readonly registry: FollowedRegistry;
+  readonly rivals?: RivalAccess;
   /** The labels that mark a balancer of a temporary ensemble. */
   readonly dependentLabels?: Labels;
   /**

@@ -61,3 +61,4 @@ export { watchKeys } from './store/watch-keys.js';
 
 /** The default root of the configuration. */
 export const CONFIGURATION_ROOT = '/config';
+export type { SkippedContainer } from './delivery/delivery-targets.js';

@@ -5,15 +5,17 @@ import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../../en
 import { ZkdError } from '../../errors.js';
 import {
   classifyContainer,
+  describeAgentWait,
   effectiveHealth,
+  findAgent,
+  findFilterMismatch,
   hasStopped,
   nextName,
   ORDER_LABEL,
   readMarks,
   runUnderLease,
   SERVICE_LABEL,
-  START_AGENT,
-  WAITING_FOR_AGENT,
+  startAgentCommand,
 } from '../registry/index.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 import { rollBack } from '../../runtime/rollback.js';
@@ -64,7 +66,10 @@ export async function replaceContainer(
   const { old, spec, runningNextId, order, verify } = replacement;
   const { engine } = context;
   await verify(undefined);
-  if (order === 'stop-first') await awaitAgent(old, context);
+  if (order === 'stop-first') {
+    await awaitAgent(old, context);
+    await rejectExcluded(old, spec, context);
+  }
   const labels = { ...spec.labels, [REPLACES_LABEL]: old.name, [ORDER_LABEL]: order };
   const id = runningNextId ?? (await engine.createContainer({ ...spec, name: nextName(old.name), labels }));
   const next = await runUnderLease(engine, () => handOver(replacement, id, context)).catch(async (error: unknown) => {
@@ -81,14 +86,35 @@ export async function replaceContainer(
  * ready.
  */
 export async function awaitAgent(old: ContainerSummary, context: DeploymentContext): Promise<void> {
-  const { observer, signal, timeoutMs } = context;
+  const { engine, session, root, observer, signal, timeoutMs } = context;
   if (await isAgentRunning(context)) return;
-  observer.warn(WAITING_FOR_AGENT);
+  const { filter } = await findAgent(session, (await engine.identify()).id, root);
+  observer.warn(describeAgentWait(filter));
   if (await waitUntil(() => isAgentRunning(context), { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
   throw new ZkdError('timeout', `No agent is running to register a new container, so "${old.name}" was not stopped`, {
-    suggestions: [START_AGENT],
+    suggestions: [startAgentCommand(filter)],
     details: { container: old.name },
   });
+}
+
+/** Rejects if the agent's filter would exclude the replacement of a container, before that container is stopped. */
+async function rejectExcluded(
+  old: ContainerSummary,
+  spec: ContainerSpec,
+  { engine, session, root }: DeploymentContext,
+): Promise<void> {
+  const { filter } = await findAgent(session, (await engine.identify()).id, root);
+  // The image may add labels, which the old container has too.
+  const next = { ...old, name: nextName(old.name), labels: { ...old.labels, ...spec.labels } };
+  const mismatch = findFilterMismatch(next, filter);
+  if (mismatch === undefined) return;
+  throw new ZkdError(
+    'timeout',
+    `"${old.name}" was not stopped, because ${next.name} cannot be registered: ${mismatch}`,
+    {
+      details: { container: old.name },
+    },
+  );
 }
 
 /** Puts the new container into service and stops the old one. Every step here can be reverted. */

@@ -3,15 +3,24 @@ export { addressHolders, type AddressHolders } from './records/address-holders.j
 export { ADVERTISE_MODES } from './records/advertise.js';
 export { runAgent, type AgentContext, type AgentRules } from './agent/agent.js';
 export type { AgentLogEntry } from './agent/agent-log.js';
-export { readAgentCluster } from './agent/agent-cluster.js';
+export { readStoredRules } from './agent/stored-rules.js';
+export { findFilterMismatch, parseFilterTerm, toFilter } from './records/container-filter.js';
 export { describeLostNetwork } from './records/lost-network.js';
 export { classifyContainer, describeContainerState, hasStopped } from './records/container-state.js';
 export { awaitRegistered } from './run/await-registered.js';
+export { describeExcluded } from './run/wait-obstacles.js';
 export { awaitStable, stabilityPeriodMs } from './run/await-stable.js';
 export { HealthWait, type HealthTimeout } from './run/health-wait.js';
 export { ContainerObserver, STOP_GRACE_MS } from './agent/container-observer.js';
 export { readDrift, type Drift } from './agent/drift.js';
-export { readNetworkRules, START_AGENT, WAITING_FOR_AGENT } from './agent/running-agent.js';
+export {
+  claimsAddresses,
+  describeAgentWait,
+  findAgent,
+  hasClaimingAgent,
+  readNetworkRules,
+  startAgentCommand,
+} from './agent/running-agent.js';
 export {
   explainUnregistered,
   listEvidentlyUnregistered,
@@ -34,6 +43,8 @@ export {
 export { listRegistrations, viewEngine, type Registrations, type RegistryQuery } from './records/list-registrations.js';
 export {
   CONNECT_VARIABLE,
+  describeIdentity,
+  hasKnownServers,
   OWNER_LABEL,
   ownershipOf,
   parseIdentity,
@@ -46,6 +57,7 @@ export {
   findExclusion,
   ownerOf,
   withNeighbours,
+  type RivalAccess,
   type SelectedRegistry,
 } from './records/container-owner.js';
 export { identifyServers, locateServers, resolveOnNetwork } from './records/identify-servers.js';

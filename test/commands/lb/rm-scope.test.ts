@@ -41,6 +41,12 @@ describe('lb rm SERVICE', () => {
     expect(await listBalancers()).toEqual(['blue-lb', 'zk-lb']);
   });
 
+  it('spares the balancer of another ensemble for ZKD_CONNECT, unless the servers there are unknown', async () => {
+    for (const name of ['blue-lb', 'shop-lb']) await world.succeed(`lb:rm ${name} --force`);
+    expect(await world.run('lb:rm web --force', { env: { ZKD_CONNECT: SHOP } })).toMatchObject({ exitCode: 3 });
+    await world.succeed('lb:rm web --force', { env: { ZKD_CONNECT: 'proxy.example:2181' } });
+  });
+
   it('finds the balancer of a remote that has been removed', async () => {
     await world.succeed(`remote:add prod --connect ${SHOP}`);
     await world.succeed('lb:up web --name prod-lb --network shop_default --cluster prod');

@@ -5,7 +5,7 @@ import { runAgent, type AgentRules } from '../../../src/services/registry/index.
 import { openFakeSession } from '../../fakes/fake-session.js';
 import type { RegistryWorld } from './registry-world.js';
 
-const RULES: AgentRules = {
+export const RULES: AgentRules = {
   root: '/docker',
   advertise: 'network',
   isExplicit: true,
@@ -18,10 +18,13 @@ const RULES: AgentRules = {
 const MAX_CLOCK_JUMP_MS = 100;
 
 /** Starts an agent that runs until the end of the test. */
-export function startAgent({ engine, znodes }: Pick<RegistryWorld, 'engine' | 'znodes'>): void {
+export function startAgent(
+  { engine, znodes }: Pick<RegistryWorld, 'engine' | 'znodes'>,
+  rules: Partial<AgentRules> = {},
+): void {
   const stop = new AbortController();
   const open = () => openFakeSession(znodes);
-  const agent = runAgent(RULES, { engine, open, signal: stop.signal, log: () => undefined });
+  const agent = runAgent({ ...RULES, ...rules }, { engine, open, signal: stop.signal, log: () => undefined });
   // The simulated clock jumps to the next timer while a command is between two calls of a fake. Without a near timer,
   // one jump to the agent's resync or to a heartbeat would use up the time in which the command waits for the agent.
   const ticker = setInterval(() => undefined, MAX_CLOCK_JUMP_MS);

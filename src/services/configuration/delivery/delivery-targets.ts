@@ -155,10 +155,18 @@ export function findInstances(
   return { targets: sorted, missing };
 }
 
-/** Returns a warning for each running container that is left to another ZooKeeper. */
-export function describeSkipped(skipped: ReadonlyMap<string, string>, { containers }: EngineView): string[] {
-  const running = containers.filter(({ id, state }) => state === 'running' && skipped.has(id));
-  return running.map(({ id, name }) => `${name} is skipped, because ${skipped.get(id)}. To include it, use --target`);
+/** A container with the service's label that is left alone on purpose. */
+export interface SkippedContainer {
+  readonly container: string;
+  readonly cause: string;
+}
+
+/** Returns those of the skipped containers that are running. */
+export function listSkipped(skipped: ReadonlyMap<string, string>, { containers }: EngineView): SkippedContainer[] {
+  return containers.flatMap(({ id, name, state }) => {
+    const cause = skipped.get(id);
+    return state === 'running' && cause !== undefined ? { container: name, cause } : [];
+  });
 }
 
 const notRegisteredError = (service: string): ZkdError =>

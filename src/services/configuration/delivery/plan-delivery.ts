@@ -5,10 +5,11 @@ import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { DeliveryOutcome, DeliveryRequest, DeliveryRules } from './container-update.js';
 import { renderContent, sourcesRequestOf, type SourceRoots, type DeliverySource } from './delivery-source.js';
 import {
-  describeSkipped,
   findInstances,
   findNamedContainers,
+  listSkipped,
   type FoundTargets,
+  type SkippedContainer,
   type TargetSelector,
 } from './delivery-targets.js';
 import { hasSecrets } from '../store/secrets.js';
@@ -19,10 +20,10 @@ export interface DeliverySpec extends DeliveryRules {
   readonly selector: TargetSelector;
   readonly roots: SourceRoots;
   readonly source: DeliverySource;
-  /** The selected ZooKeeper. A service's containers that belong to another one are skipped. */
-  readonly identity?: RegistryIdentity;
-  /** Called with a warning each time that such a container is found. */
-  readonly onSkip?: (warning: string) => void;
+  /** Returns the ZooKeeper of the latest session. A service's containers that belong to another one are skipped. */
+  readonly identify?: () => Promise<RegistryIdentity>;
+  /** Called with the skipped containers each time that the service's instances are listed. */
+  readonly onSkip?: (skipped: readonly SkippedContainer[]) => void;
 }
 
 export interface DeliveryContext {
@@ -43,10 +44,11 @@ export interface DeliveryContext {
 export async function planDelivery(
   session: ZooKeeperSession,
   engine: Engine,
-  { selector, identity, ...request }: DeliverySpec,
+  { selector, identify, ...request }: DeliverySpec,
   { allowsMissing, onMissing, ...context }: DeliveryContext,
 ): Promise<DeliveryRequest> {
   const view = await viewEngine(engine);
+  const identity = await identify?.();
   const { targets, missing } = await findTargets(session, request, selector, { engine, view, identity });
   const isMissingFatal = !allowsMissing && (selector.kind === 'named' || targets.length === 0);
   if (missing[0] && isMissingFatal) throw missing[0];
@@ -69,6 +71,6 @@ async function findTargets(
   const { registrations } = await listRegistrations(session, query, Promise.resolve(view));
   const states = ['running', 'restarting', 'exited'] as const;
   const { candidates, skipped } = await findCandidates(session, { ...query, registrations, states }, local);
-  for (const warning of describeSkipped(skipped, view)) onSkip?.(warning);
+  onSkip?.(listSkipped(skipped, view));
   return findInstances(selector, registrations, view, candidates, skipped);
 }

@@ -2,15 +2,16 @@
 import { isUp, type ContainerState, type ContainerSummary, type Engine } from '../../../engine/index.js';
 import {
   belongsElsewhere,
+  findAgent,
   findExclusion,
+  findFilterMismatch,
   labelledService,
   agentLeasePath,
   listRegistrations,
   OWNER_LABEL,
   ownerOf,
   ownershipOf,
-  readAgentCluster,
-  readNetworkRules,
+  readStoredRules,
   withNeighbours,
   type EngineView,
   type Registration,
@@ -39,7 +40,7 @@ export const listInstances = (
 
 export interface Candidates {
   readonly candidates: readonly ContainerSummary[];
-  /** The cause for each container that is left to another ZooKeeper, by the container's id. */
+  /** The cause for each container that is left to another ZooKeeper or that the filter excludes, by its id. */
   readonly skipped: ReadonlyMap<string, string>;
 }
 
@@ -66,15 +67,15 @@ export async function findCandidates(
   if (inspected.length === 0) return { candidates: [], skipped };
   const path = agentLeasePath(view.engine.id, root);
   const hasHadAgent = (await session.exists(path)) !== null;
-  const known: SelectedRegistry = identity ?? { cluster: await readAgentCluster(session, path) };
+  const known: SelectedRegistry = identity ?? { cluster: (await readStoredRules(session, path)).cluster };
   const selected = await withNeighbours(known, engine, inspected);
-  const networkRules = selected.neighbours && (await readNetworkRules(session, view.engine.id, root));
-  const rules = { ...selected, ...networkRules };
+  const agent = await findAgent(session, view.engine.id, root);
+  const rules = { ...selected, advertise: agent.rules?.advertise, network: agent.rules?.network };
   for (const container of inspected) {
-    // A record outweighs the container's network, but not its owner, because a restore can copy records.
-    const isIncluded = registered.some(({ id }) => id === container.id) && !belongsElsewhere(container, selected);
-    const exclusion = isIncluded ? undefined : findExclusion(container, rules);
-    if (exclusion) skipped.set(container.id, exclusion.cause);
+    // A record outweighs the filter and the container's network, but not its owner, because a restore can copy records.
+    if (registered.some(({ id }) => id === container.id) && !belongsElsewhere(container, selected)) continue;
+    const cause = findExclusion(container, rules)?.cause ?? findFilterMismatch(container, agent.filter);
+    if (cause !== undefined) skipped.set(container.id, cause);
   }
   const isCandidate = (summary: ContainerSummary): boolean => {
     const container = inspected.find(({ id }) => id === summary.id);
@@ -86,7 +87,7 @@ export async function findCandidates(
 }
 
 interface InstanceChanges {
-  /** The records of instances that no longer run. */
+  /** The records of instances that no longer run, or that deliveries now skip. */
   readonly departed: readonly TargetRecord[];
   /** Placeholder records for running instances that have never received the file. */
   readonly unrecorded: readonly TargetRecord[];
@@ -132,11 +133,13 @@ async function compareServiceFile(
 ): Promise<InstanceChanges> {
   const { registry, service, path } = latest;
   if (service === null) return { departed: [], unrecorded: [] };
-  const { instances, isComplete } = await findAllInstances(session, registry, service, local);
+  const { instances, skipped, isComplete } = await findAllInstances(session, registry, service, local);
   const view = local?.view;
   const isRunning = (record: TargetRecord): boolean => {
     if (record.engine.id === view?.engine.id)
-      return view.containers.some((container) => container.name === record.container && isUp(container));
+      return view.containers.some(
+        (container) => container.name === record.container && isUp(container) && !skipped.has(container.id),
+      );
     return !isComplete || instances.some((instance) => belongsTo(record, instance));
   };
   const hasRecord = (instance: RunningInstance): boolean =>
@@ -148,21 +151,26 @@ async function compareServiceFile(
   return { departed, unrecorded };
 }
 
+interface AllInstances extends Pick<Candidates, 'skipped'> {
+  readonly instances: readonly RunningInstance[];
+  readonly isComplete: boolean;
+}
+
 /** Finds a service's instances on all engines. The list is incomplete if a part of the registry cannot be read. */
 async function findAllInstances(
   session: ZooKeeperSession,
   root: string,
   service: string,
   local: LocalEngine | undefined,
-): Promise<{ readonly instances: readonly RunningInstance[]; readonly isComplete: boolean }> {
+): Promise<AllInstances> {
   const { registrations, denied } = await listRegistrations(session, { root, service }, Promise.resolve(local?.view));
   const byId = new Map<string, RunningInstance>();
-  if (local) {
-    const { candidates } = await findCandidates(session, { root, service, registrations }, local);
-    for (const { id, name } of candidates) byId.set(id, { id, name, host: local.view.engine.name });
+  const found = local && (await findCandidates(session, { root, service, registrations }, local));
+  if (local && found) {
+    for (const { id, name } of found.candidates) byId.set(id, { id, name, host: local.view.engine.name });
   }
   for (const { container, stale } of registrations) {
-    if (container && !stale) byId.set(container.id, container);
+    if (container && !stale && !found?.skipped.has(container.id)) byId.set(container.id, container);
   }
-  return { instances: [...byId.values()], isComplete: denied.length === 0 };
+  return { instances: [...byId.values()], skipped: found?.skipped ?? new Map(), isComplete: denied.length === 0 };
 }

@@ -14,9 +14,9 @@ import {
 import { retryDuringOutage } from '../../../runtime/async/retry-during-outage.js';
 import type { SessionSource, ZooKeeperSession } from '../../../zookeeper/index.js';
 import {
-  describeSkipped,
   findInstances,
   findNamedContainers,
+  listSkipped,
   type FoundTargets,
   type ServiceSelector,
   type TargetSelector,
@@ -42,7 +42,7 @@ export class TargetTracker {
   readonly gate: RegistrationGate | undefined;
   readonly #selector: TargetSelector;
   readonly #registryRoot: string;
-  readonly #registryIdentity: DeliverySpec['identity'];
+  readonly #identifyRegistry: DeliverySpec['identify'];
   readonly #onSkip: DeliverySpec['onSkip'];
   readonly #context: TrackerContext;
   readonly #observer: ContainerObserver;
@@ -53,10 +53,10 @@ export class TargetTracker {
   #registry: RegistryView | undefined;
   #identity: EngineIdentity | undefined;
 
-  constructor({ selector, roots, identity, onSkip }: DeliverySpec, context: TrackerContext) {
+  constructor({ selector, roots, identify, onSkip }: DeliverySpec, context: TrackerContext) {
     this.#selector = selector;
     this.#registryRoot = roots.registry;
-    this.#registryIdentity = identity;
+    this.#identifyRegistry = identify;
     this.#onSkip = onSkip;
     this.#context = context;
     this.#observer = new ContainerObserver(context.engine, {
@@ -119,13 +119,13 @@ export class TargetTracker {
   async #findInstances(selector: ServiceSelector, view: EngineView): Promise<FoundTargets> {
     const session = await this.#context.sharedSession();
     await this.gate?.close(session, view);
-    const local = { engine: this.#context.engine, view, identity: this.#registryIdentity };
+    const local = { engine: this.#context.engine, view, identity: await this.#identifyRegistry?.() };
     // An exited container gets the file when it starts. One in a crash loop may never run long enough for that.
     const states = ['running', 'restarting'] as const;
     const registrations = joinContainers(this.#registry?.instances ?? [], view);
     const query = { root: this.#registryRoot, service: selector.service, registrations, states };
     const { candidates: found, skipped } = await findCandidates(session, query, local);
-    for (const warning of describeSkipped(skipped, view)) this.#onSkip?.(warning);
+    this.#onSkip?.(listSkipped(skipped, view));
     const isKnown = (id: string): boolean =>
       found.length > 0 || registrations.some(({ container }) => container?.id === id);
     // Some running instances are unknown if this engine has no agent yet. An agent may start later, so check again.

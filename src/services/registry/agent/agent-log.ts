@@ -1,6 +1,7 @@
 /** Builds the entries of the agent's log. With `--json`, each entry is printed as a document. */
 import { messageOf } from '../../../errors.js';
 import { formatServer } from '../../../zookeeper/index.js';
+import { describeFilter, type ContainerFilter } from '../records/container-filter.js';
 import type { RecordChange } from './record-reconciler.js';
 
 export interface AgentLogEntry {
@@ -38,8 +39,13 @@ export class AgentLog {
     this.#write({ level: 'info', event: 'standing-by', message });
   }
 
-  reportLeading(engineName: string, root: string): void {
-    const message = `Registering the containers of ${engineName} below ${root}`;
+  reportFilterProblem(message: string): void {
+    this.#write({ level: 'warning', event: 'problem', message });
+  }
+
+  reportLeading(engineName: string, root: string, filter: ContainerFilter = []): void {
+    const condition = filter.length === 0 ? '' : `, with ${describeFilter(filter)}`;
+    const message = `Registering the containers of ${engineName} below ${root}${condition}`;
     this.#write({ level: 'info', event: 'leading', message });
   }
 

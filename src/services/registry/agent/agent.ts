@@ -10,13 +10,14 @@ import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { holdNode } from '../../../znodes/index.js';
 import { type Watch, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { watchMarks, type Marks } from '../records/marks.js';
-import { writeAgentCluster } from './agent-cluster.js';
+import type { RegistryIdentity } from '../records/ownership.js';
 import { AgentLog, type AgentLogEntry } from './agent-log.js';
 import { ContainerObserver, STOP_GRACE_MS } from './container-observer.js';
 import { followEngine } from './follow-engine.js';
 import { readAgentRecords, RecordReconciler, type RecordChange } from './record-reconciler.js';
 import { agentLeasePath, acquireLease } from './leader-lease.js';
-import { publishedRules } from './running-agent.js';
+import { describeOtherFilter, findAgent, leaseDetailsOf } from './running-agent.js';
+import { createStoredRules, writeStoredRules } from './stored-rules.js';
 import { desiredRecords, type RegistrationRules, type DesiredRecords } from '../records/desired-records.js';
 import { ignoreError, markHandled } from '../../../runtime/ignore-error.js';
 import { RetryBackoff } from '../../../runtime/async/backoff.js';
@@ -32,6 +33,8 @@ export interface AgentRules extends RegistrationRules {
 export interface AgentContext {
   readonly engine: Engine;
   readonly open: () => Promise<ZooKeeperSession>;
+  /** Returns the ZooKeeper of the latest session, whose servers may have been replaced. It overrides the rules. */
+  readonly identify?: () => Promise<RegistryIdentity>;
   readonly signal: AbortSignal;
   readonly log: (entry: AgentLogEntry) => void;
   /** Called each time this agent becomes the leader, for other work that only one agent per engine may do. */
@@ -53,7 +56,8 @@ export async function runAgent(rules: AgentRules, context: AgentContext): Promis
 }
 
 class Agent {
-  readonly #rules: AgentRules;
+  readonly #givenRules: AgentRules;
+  #registry: RegistryIdentity | undefined;
   readonly #context: AgentContext;
   readonly #identity: EngineIdentity;
   readonly #log: AgentLog;
@@ -86,7 +90,7 @@ class Agent {
   #isOutageReported = false;
 
   constructor(rules: AgentRules, context: AgentContext, identity: EngineIdentity) {
-    this.#rules = rules;
+    this.#givenRules = rules;
     this.#context = context;
     this.#identity = identity;
     this.#isStartAwaited = context.onReady !== undefined;
@@ -98,6 +102,10 @@ class Agent {
     this.#firstListing = new Promise((resolve) => {
       this.#onFirstListing = resolve;
     });
+  }
+
+  get #rules(): AgentRules {
+    return { ...this.#givenRules, ...this.#registry };
   }
 
   async run(): Promise<void> {
@@ -162,22 +170,22 @@ class Agent {
    */
   async #lead(session: ZooKeeperSession): Promise<never> {
     const { signal } = this.#context;
-    const { root, cluster } = this.#rules;
+    this.#registry = await unlessAborted(Promise.resolve(this.#context.identify?.()), signal);
+    const rules = this.#rules;
     const { id: engineId, name } = this.#identity;
-    const leasePath = agentLeasePath(engineId, root);
-    const onWait = (leader: string): void => {
-      this.#log.reportStandby(name, leader);
-      this.#reportReady('standing-by');
-    };
-    const { path } = await acquireLease(session, leasePath, signal, onWait, publishedRules(this.#rules));
+    const leasePath = agentLeasePath(engineId, rules.root);
+    const onWait = (leader: string): Promise<void> => unlessAborted(this.#standBy(session, leader), signal);
+    await unlessAborted(createStoredRules(session, leasePath, rules), signal);
+    const { path } = await acquireLease(session, leasePath, signal, onWait, leaseDetailsOf(rules));
     this.#leaseNode = path;
     this.#areLeftoversCleared = false;
     this.#isConnected = true;
-    await unlessAborted(writeAgentCluster(session, leasePath, cluster), signal);
+    const warnings = await unlessAborted(writeStoredRules(session, leasePath, rules), signal);
+    for (const warning of warnings) this.#log.reportFilterProblem(warning);
     await unlessAborted(this.#firstListing, signal);
     const { marks, watch } = await unlessAborted(watchMarks(session, engineId), signal);
     this.#marks = marks;
-    this.#log.reportLeading(name, root);
+    this.#log.reportLeading(name, rules.root, rules.filter);
     const reconciler = new RecordReconciler(session, {
       mode: 'ephemeral',
       engineId,
@@ -195,6 +203,21 @@ class Agent {
     this.#reportReady('leading');
     void this.#verify();
     return unlessAborted(held, signal);
+  }
+
+  /** Reports the wait for another agent. If somebody awaits this agent's start, another filter is a conflict. */
+  async #standBy(session: ZooKeeperSession, leader: string): Promise<void> {
+    const { root, filter } = this.#rules;
+    const difference = describeOtherFilter(await findAgent(session, this.#identity.id, root), filter);
+    if (difference !== undefined && this.#isStartAwaited)
+      throw new ZkdError('conflict', difference, {
+        suggestions: ['Use the same filter, or stop that agent. If it was killed, wait until its session has expired'],
+        details: { flags: ['--filter'] },
+      });
+    this.#log.reportStandby(this.#identity.name, leader);
+    if (difference !== undefined)
+      this.#log.reportFilterProblem(`${difference}. That is not in effect while it stands by`);
+    this.#reportReady('standing-by');
   }
 
   #reportReady(status: 'leading' | 'standing-by'): void {
@@ -270,6 +293,7 @@ class Agent {
     const session = this.#session;
     if (!reconciler || !session) return;
     try {
+      await this.#updateRegistry();
       const lost = await reconciler.verify();
       const gone = [...reconciler.containers].filter((id) => !this.#observer.find(id));
       await Promise.all([...lost, ...gone, ...this.#conflicting].map((id) => this.#reconcile(id)));
@@ -279,6 +303,14 @@ class Agent {
     } catch (error) {
       this.#scheduleRetry(error);
     }
+  }
+
+  /** Catches up on the identity of ZooKeeper, if the engine was unavailable at the start of the session. */
+  async #updateRegistry(): Promise<void> {
+    const registry = await this.#context.identify?.();
+    if (registry === this.#registry) return;
+    this.#registry = registry;
+    await this.#reconcileAll();
   }
 
   /** Schedules a retry after a ZooKeeper request has failed. `#register` handles the end of a session. */

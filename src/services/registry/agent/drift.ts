@@ -4,9 +4,10 @@ import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { ContainerObserver } from './container-observer.js';
 import { joinContainers, type Registration } from '../records/join-containers.js';
 import { readRegistry } from '../records/read-registry.js';
+import { findFilterMismatch } from '../records/container-filter.js';
 import { namedServices } from '../records/labels.js';
 import { explainMissing, readAgentView, type AgentView } from './explain-missing.js';
-import { mayBelongTo, type Unregistered } from './unregistered.js';
+import { mayBelongTo, toUnregistered, type Unregistered } from './unregistered.js';
 import { desiredRecords, type RegistrationRules, type DesiredRecord } from '../records/desired-records.js';
 import { compare } from '../../../runtime/compare.js';
 
@@ -52,9 +53,9 @@ export async function readDrift(
     observer.refresh(),
   ]);
   const containers = observer.list();
-  const rules = { ...selected, neighbours: containers };
   const view = { engine: identity, containers };
-  const agentView = await readAgentView(session, view, rules);
+  const agentView = await readAgentView(session, view, { ...selected, neighbours: containers });
+  const rules = { ...selected, neighbours: containers, filter: agentView.agent.filter };
   const desired = containers.map((container) => ({
     container: container.name,
     ...desiredRecords(container, rules, agentView.facts),
@@ -64,16 +65,13 @@ export async function readDrift(
     registrations,
     desired.flatMap(({ records }) => records),
   );
-  const running = containers.filter((container) => container.state === 'running' && mayBelongTo(container, rules));
+  const matching = containers.filter((container) => findFilterMismatch(container, rules.filter) === undefined);
+  const running = matching.filter((container) => container.state === 'running' && mayBelongTo(container, rules));
   const blocked = running.flatMap((container) => findBlocked(container, registrations, { ...agentView, rules }));
   const isNew = ({ service, id }: Drift): boolean =>
     !differences.some((other) => other.service === service && other.id === id);
   const explain = (container: ContainerDetails): Unregistered[] =>
-    explainMissing(container, registrations, agentView).map(({ service, cause }) => ({
-      container: container.name,
-      service,
-      cause,
-    }));
+    explainMissing(container, registrations, agentView).map((missing) => toUnregistered(container, missing));
   return {
     drift: [...differences, ...blocked.filter(isNew)],
     problems: desired.flatMap(({ container, problems }) => problems.map((problem) => ({ container, problem }))),

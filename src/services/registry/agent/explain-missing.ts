@@ -11,6 +11,7 @@ import {
   type RegistrationRules,
 } from '../records/desired-records.js';
 import type { EngineView, Registration } from '../records/join-containers.js';
+import { withIdSource } from '../records/labels.js';
 import { readMarks } from '../records/marks.js';
 import { servicePath } from '../records/registry-paths.js';
 import { findAgent, type AgentPresence } from './running-agent.js';
@@ -46,7 +47,7 @@ export async function readAgentView(
     find: (id) => containers.find((container) => container.id === id),
     list: () => containers,
   };
-  return { agent, rules: { ...DEFAULT_RULES, ...assumed, ...agent.rules }, facts };
+  return { agent, rules: { ...DEFAULT_RULES, ...assumed, ...agent.rules, filter: agent.filter }, facts };
 }
 
 /** Returns the services of a container that are not among the registrations, each with the cause. Pure. */
@@ -59,9 +60,10 @@ export function explainMissing(
   const own = registrations.filter((registration) => registration.container?.id === container.id);
   const isMissing = ({ service }: { readonly service: string }): boolean =>
     !own.some((registration) => registration.service === service);
-  const explain = ({ path, record: { service, id } }: DesiredRecord): MissingRecord => {
+  const explain = ({ path, idSource, record: { service, id } }: DesiredRecord): MissingRecord => {
     const isTaken = registrations.some((registration) => registration.path === path);
-    if (isTaken) return { kind: 'taken', service, id, cause: `another instance is registered as ${path}` };
+    if (isTaken)
+      return { kind: 'taken', service, id, cause: withIdSource(`another instance is registered as ${path}`, idSource) };
     return {
       kind: 'unwritten',
       service,

@@ -20,10 +20,11 @@ import { encodeName } from '../records/registry-paths.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
 const PREFIX = 'turn-';
+export const AGENTS_PATH = '/zkd/agents';
 
 /** Returns the path below which the agents of an engine queue for the lease. */
 export const agentLeasePath = (engineId: string, root: string): string =>
-  joinPath(joinPath('/zkd/agents', encodeName(engineId)), encodeName(root));
+  joinPath(joinPath(AGENTS_PATH, encodeName(engineId)), encodeName(root));
 
 /**
  * Describes this process, for the messages of processes that wait for it. This data does not affect the queue's order.
@@ -46,7 +47,7 @@ export async function acquireLease(
   session: ZooKeeperSession,
   base: string,
   signal: AbortSignal,
-  onWait: (leader: string) => void,
+  onWait: (leader: string) => void | Promise<void>,
   details: object = {},
 ): Promise<LeaderLease> {
   const path = await enqueue(session, base, details);
@@ -54,7 +55,7 @@ export async function acquireLease(
   for (;;) {
     const predecessor = await findPredecessor(session, path);
     if (predecessor === undefined) return { path };
-    if (!isReported) onWait(await describeHolder(session, predecessor));
+    if (!isReported) await onWait(await describeHolder(session, predecessor));
     isReported = true;
     await unlessAborted(waitForDeletion(session, predecessor), signal);
   }
@@ -77,8 +78,12 @@ export async function releaseLease(session: ZooKeeperSession, base: string): Pro
 }
 
 /** Takes the lease if it is free; otherwise returns a description of the process that has it. */
-export async function tryLease(session: ZooKeeperSession, base: string): Promise<LeaderLease | string> {
-  const path = await enqueue(session, base);
+export async function tryLease(
+  session: ZooKeeperSession,
+  base: string,
+  details: object = {},
+): Promise<LeaderLease | string> {
+  const path = await enqueue(session, base, details);
   const predecessor = await findPredecessor(session, path);
   if (predecessor === undefined) return { path };
   const leader = await describeHolder(session, predecessor);
@@ -112,7 +117,7 @@ export async function readLeaseHolder(session: ZooKeeperSession, base: string): 
  * Creates this session's node in the queue. Rejects with `conflict` if the sequence numbers are exhausted, because they
  * no longer show who came first.
  */
-async function enqueue(session: ZooKeeperSession, base: string, details: object = {}): Promise<string> {
+async function enqueue(session: ZooKeeperSession, base: string, details: object): Promise<string> {
   const request = {
     path: joinPath(base, PREFIX),
     data: describeSelf(details),

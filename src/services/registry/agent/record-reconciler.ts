@@ -1,6 +1,7 @@
 /** Creates, updates and removes an agent's records in ZooKeeper, so that they match the desired ones. */
 import { hasReason, messageOf, ZkdError } from '../../../errors.js';
 import type { NodeData, ZooKeeperSession } from '../../../zookeeper/index.js';
+import { withIdSource } from '../records/labels.js';
 import { readRegistry, type Instance } from '../records/read-registry.js';
 import { formatRecord, parseRecord, unknownFields, type ZkdRecord } from '../records/records.js';
 import type { DesiredRecord } from '../records/desired-records.js';
@@ -66,7 +67,7 @@ export class RecordReconciler {
     const obsolete = [...this.#held].filter(([path, held]) => held.containerId === containerId && !paths.has(path));
     const results = await Promise.all([
       ...obsolete.map(([path]) => this.#catchRecordError(() => this.#remove(path))),
-      ...desired.map((record) => this.#catchRecordError(() => this.#upsert(containerId, record))),
+      ...desired.map((record) => this.#catchRecordError(() => this.#upsert(containerId, record), record.idSource)),
     ]);
     return results.filter((problem) => problem !== undefined);
   }
@@ -118,11 +119,12 @@ export class RecordReconciler {
   }
 
   /** Returns the message of an error that concerns a single record; throws all others, such as a lost connection. */
-  async #catchRecordError(work: () => Promise<void>): Promise<string | undefined> {
+  async #catchRecordError(work: () => Promise<void>, idSource?: string): Promise<string | undefined> {
     try {
       await work();
       return undefined;
     } catch (error) {
+      if (hasReason(error, 'node-exists')) return withIdSource(messageOf(error), idSource);
       const isRecordError = error instanceof ZkdError && ['conflict', 'denied', 'usage'].includes(error.code);
       if (isRecordError || hasReason(error, 'newer-format')) return messageOf(error);
       throw error;

@@ -1,5 +1,6 @@
 /** The write requests of an agent, and their substitute for a dry run. */
 import { ZkdError } from '../../../errors.js';
+import { withIdSource } from '../records/labels.js';
 import { createNode } from '../../../znodes/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 
@@ -32,8 +33,8 @@ export function dryRunWriter(): RecordWriter {
   };
 }
 
-export function pathTakenError(path: string): ZkdError {
-  return new ZkdError('conflict', `Another instance is registered as "${path}"`, {
+export function pathTakenError(path: string, idSource?: string): ZkdError {
+  return new ZkdError('conflict', withIdSource(`Another instance is registered as "${path}"`, idSource), {
     details: { reason: 'node-exists', path },
   });
 }

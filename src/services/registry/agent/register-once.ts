@@ -4,10 +4,11 @@ import { ZkdError } from '../../../errors.js';
 import type { ChangePlan } from '../../../runtime/change.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { readMarks } from '../records/marks.js';
-import { writeAgentCluster } from './agent-cluster.js';
 import { ContainerObserver } from './container-observer.js';
 import { readAgentRecords, RecordReconciler, type ReconcilerOptions, type RecordChange } from './record-reconciler.js';
 import { findLeaseHolder, agentLeasePath, tryLease } from './leader-lease.js';
+import { describeOtherFilter, findAgent, leaseDetailsOf } from './running-agent.js';
+import { createStoredRules, describeFilterChange, readStoredRules, writeStoredRules } from './stored-rules.js';
 import { desiredRecords, type RegistrationRules } from '../records/desired-records.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
@@ -33,14 +34,15 @@ export async function planRegisterOnce(
   if (holder !== undefined) throw agentConflictError(identity, holder);
   const context = { engine, session, identity };
   return {
-    preview: () => reconcileOnce(rules, context, { mode: 'persistent', dryRun: true }),
+    preview: () => previewPass(rules, context, 'persistent'),
     async apply() {
-      const lease = await tryLease(session, leaseBase);
+      await createStoredRules(session, leaseBase, rules);
+      const lease = await tryLease(session, leaseBase, leaseDetailsOf(rules));
       if (typeof lease === 'string') throw agentConflictError(identity, lease);
-      await writeAgentCluster(session, leaseBase, rules.cluster);
+      const warnings = await writeStoredRules(session, leaseBase, rules);
       const result = await reconcileOnce(rules, context, { mode: 'persistent' });
       await session.delete(lease.path).catch(ignoreError('The lease also ends with the session'));
-      return result;
+      return { ...result, notes: [...warnings, ...result.notes] };
     },
   };
 }
@@ -53,17 +55,28 @@ export async function previewAgent(
 ): Promise<RegisterOnceResult> {
   const identity = await engine.identify();
   const holder = await findLeaseHolder(session, agentLeasePath(identity.id, rules.root));
-  if (holder === undefined)
-    return reconcileOnce(rules, { engine, session, identity }, { mode: 'ephemeral', dryRun: true });
+  if (holder === undefined) return previewPass(rules, { engine, session, identity }, 'ephemeral');
   const records = await readAgentRecords(session, rules.root, identity.id);
   const note = `Another agent (${holder}) is registering the containers of ${identity.name}; this one would stand by`;
-  return { changes: [], registered: records.length, problems: [], notes: [note] };
+  const difference = describeOtherFilter(await findAgent(session, identity.id, rules.root), rules.filter);
+  const notes = difference === undefined ? [note] : [note, difference];
+  return { changes: [], registered: records.length, problems: [], notes };
 }
 
 interface PassContext {
   readonly engine: Engine;
   readonly session: ZooKeeperSession;
   readonly identity: EngineIdentity;
+}
+
+async function previewPass(
+  rules: RegistrationRules,
+  context: PassContext,
+  mode: ReconcilerOptions['mode'],
+): Promise<RegisterOnceResult> {
+  const stored = await readStoredRules(context.session, agentLeasePath(context.identity.id, rules.root));
+  const result = await reconcileOnce(rules, context, { mode, dryRun: true });
+  return { ...result, notes: [...describeFilterChange(stored.filter, rules.filter), ...result.notes] };
 }
 
 async function reconcileOnce(

@@ -22,6 +22,8 @@ export interface RegisterRequest extends Advertisement {
    * The id of the instance. The default is the container's short id and the port, which is unique across all engines.
    */
   readonly id?: string;
+  /** The flag or variable from which the id comes. */
+  readonly idSource?: string;
   readonly tags: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
   readonly weight: number;
@@ -49,7 +51,7 @@ export async function planRegistration(
   request: RegisterRequest,
 ): Promise<ChangePlan<RegisteredInstance>> {
   const [container, identity] = await Promise.all([findRunning(engine, name), engine.identify()]);
-  const { root, service, tags, metadata, weight, payload, isPersistent } = request;
+  const { root, service, tags, metadata, weight, payload } = request;
   const address = serviceAddress(container, { ...request, swarmAddress: identity.swarmAddress });
   const id = request.id ?? defaultInstanceId(container.id, request);
   const path = instancePath(root, service, id);
@@ -67,13 +69,13 @@ export async function planRegistration(
     engine: identity,
     isDrained: isDrained(await readMarks(session, identity.id), containerId),
   };
-  const existing = await readReplaceable(session, path, containerId);
+  const existing = await readReplaceable(session, path, containerId, request.idSource);
   const registered = { service, id, path, container: containerName, ...address };
   return {
     steps: [`${existing ? 'replace' : 'create'} record ${path}`],
     preview: () => registered,
     async apply() {
-      await writeRecord(session, path, record, isPersistent);
+      await writeRecord(session, path, record, request);
       return registered;
     },
   };
@@ -102,6 +104,7 @@ async function readReplaceable(
   session: ZooKeeperSession,
   path: string,
   containerId: string,
+  idSource: string | undefined,
 ): Promise<NodeData | undefined> {
   const node = await session
     .get(path)
@@ -110,14 +113,14 @@ async function readReplaceable(
   const found = parseRecord(path, node.data);
   if (found.newer) throw found.newer;
   if (found.containerId === containerId) return node;
-  throw pathTakenError(path).suggesting(['--id ANOTHER', cmd`zkd containers ls`]);
+  throw pathTakenError(path, idSource).suggesting(['--id ANOTHER', cmd`zkd containers ls`]);
 }
 
 async function writeRecord(
   session: ZooKeeperSession,
   path: string,
   record: ZkdRecord,
-  isPersistent: boolean,
+  { isPersistent, idSource }: RegisterRequest,
 ): Promise<void> {
   const createRecord = (unknown?: ZkdRecord['unknown']) => {
     const data = Buffer.from(formatRecord({ ...record, unknown }));
@@ -129,7 +132,7 @@ async function writeRecord(
   } catch (error) {
     if (!hasReason(error, 'node-exists')) throw error;
   }
-  const before = await readReplaceable(session, path, record.container.id);
+  const before = await readReplaceable(session, path, record.container.id, idSource);
   // The session of a killed zkd may expire at this moment.
   if (before) await unlessMissing(session.delete(path, { version: before.stat.version }));
   await createRecord(before && unknownFields(before.data));

@@ -1,42 +1,84 @@
 /** An agent stores its rules in its lease, so that other commands can repeat its decisions. */
-import { hasCode } from '../../../errors.js';
-import { advice, cmd } from '../../../runtime/text/suggestion.js';
-import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import { hasCode, hasReason } from '../../../errors.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
+import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { ADVERTISE_MODES } from '../records/advertise.js';
+import {
+  describeFilter,
+  filterFlags,
+  isSameFilter,
+  readFilter,
+  type ContainerFilter,
+} from '../records/container-filter.js';
 import type { NetworkRules } from '../records/container-owner.js';
 import type { RegistrationRules } from '../records/desired-records.js';
-import { agentLeasePath, readLeaseHolder } from './leader-lease.js';
+import { hasKnownServers, type RegistryIdentity } from '../records/ownership.js';
+import { encodeName } from '../records/registry-paths.js';
+import { AGENTS_PATH, agentLeasePath, readLeaseHolder } from './leader-lease.js';
+import { readStoredRules } from './stored-rules.js';
 
-export const START_AGENT = cmd`zkd containers agent --explicit --detach`;
-export const WAITING_FOR_AGENT = advice`No agent is running to register containers, so zkd waits for one. To start it: ${START_AGENT}`;
+/** Returns the command that starts an agent. Without the stored filter, that agent would clear it. */
+export const startAgentCommand = (filter: ContainerFilter): Advice =>
+  cmd`zkd containers agent --explicit --detach ${filterFlags(filter)}`;
+
+export const describeAgentWait = (filter: ContainerFilter): Advice =>
+  advice`No agent is running to register containers, so zkd waits for one. To start it: ${startAgentCommand(filter)}`;
 
 type PublishedRules = Pick<RegistrationRules, 'advertise' | 'isExplicit' | 'network' | 'hostAddress' | 'cluster'>;
 
-export type AgentPresence =
+export type AgentPresence = {
+  /** The filter of the running agent, or else the stored one. */
+  readonly filter: ContainerFilter;
+} & (
   | { readonly state: 'absent' | 'unknown'; readonly rules?: undefined }
   /** Agents before 0.8.0 store no rules. */
-  | { readonly state: 'running'; readonly description: string; readonly rules: PublishedRules | undefined };
+  | { readonly state: 'running'; readonly description: string; readonly rules: PublishedRules | undefined }
+);
 
-export function publishedRules({
-  advertise,
-  isExplicit,
-  network,
-  hostAddress,
-  cluster,
-}: PublishedRules): PublishedRules {
-  return { advertise, isExplicit, network, hostAddress, cluster };
+/** Returns what an agent adds to the data of its lease. */
+export function leaseDetailsOf(rules: RegistrationRules): object {
+  const { advertise, isExplicit, network, hostAddress, cluster, filter = [] } = rules;
+  const published: PublishedRules = { advertise, isExplicit, network, hostAddress, cluster };
+  return { ...published, claimsAddresses: claimsAddresses(rules), ...(filter.length > 0 && { filter }) };
+}
+
+/**
+ * Whether an agent of this ZooKeeper takes every balancer that has stored one of its addresses. One that selects an
+ * ensemble by name does not, because the balancers of an ensemble have stored that name.
+ */
+export const claimsAddresses = (selected: RegistryIdentity): boolean =>
+  selected.connect !== undefined && hasKnownServers(selected);
+
+/** Whether such an agent runs on the engine, for any root. An agent of an earlier release may be one. */
+export async function hasClaimingAgent(session: ZooKeeperSession, engineId: string): Promise<boolean> {
+  const path = joinPath(AGENTS_PATH, encodeName(engineId));
+  const only = (error: unknown): boolean => hasReason(error, 'no-node');
+  const { children = [] } = (await session.children(path).catch(ignoreError('No agent has run', { only }))) ?? {};
+  const holders = await Promise.all(children.map((root) => readLeaseHolder(session, joinPath(path, root))));
+  return holders.some((holder) => holder && holder.details['claimsAddresses'] !== false);
 }
 
 /** Finds the agent that registers the containers of an engine below this root. */
 export async function findAgent(session: ZooKeeperSession, engineId: string, root: string): Promise<AgentPresence> {
-  try {
-    const holder = await readLeaseHolder(session, agentLeasePath(engineId, root));
-    if (!holder) return { state: 'absent' };
-    return { state: 'running', description: holder.description, rules: parseRules(holder.details) };
-  } catch (error) {
-    if (hasCode(error, 'denied')) return { state: 'unknown' };
-    throw error;
+  const path = agentLeasePath(engineId, root);
+  const only = (error: unknown): boolean => hasCode(error, 'denied');
+  const holder = await readLeaseHolder(session, path).catch(
+    ignoreError('The state of the agent is reported as unknown', { only, fallback: 'unknown' as const }),
+  );
+  if (typeof holder !== 'object') {
+    const { filter } = await readStoredRules(session, path);
+    return { state: holder ?? 'absent', filter };
   }
+  const { description, details } = holder;
+  return { state: 'running', description, rules: parseRules(details), filter: readFilter(details['filter']) };
+}
+
+/** Says that the running agent has another filter than one that would stand by, if that is so. */
+export function describeOtherFilter(leader: AgentPresence, filter: ContainerFilter = []): string | undefined {
+  if (leader.state !== 'running' || isSameFilter(leader.filter, filter)) return undefined;
+  const filters = `${describeFilter(leader.filter)}, while this one has ${describeFilter(filter)}`;
+  return `The running agent (${leader.description}) has ${filters}`;
 }
 
 /** Returns how the running agent chooses addresses, if that is known. */

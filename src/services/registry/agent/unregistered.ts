@@ -4,8 +4,10 @@ import { compare } from '../../../runtime/compare.js';
 import { STOP_CODES } from '../../../runtime/stop-codes.js';
 import { inspectAll } from '../../../servers/access/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import { findFilterMismatch, type ContainerFilter } from '../records/container-filter.js';
 import { belongsElsewhere, ownerOf, withNeighbours, type SelectedRegistry } from '../records/container-owner.js';
 import { findStateProblem } from '../records/container-state.js';
+import { isSkip } from '../records/desired-records.js';
 import { MIN_ID_LENGTH, type EngineView, type Registration } from '../records/join-containers.js';
 import { explainNoService, labelledService } from '../records/labels.js';
 import type { RegistryQuery } from '../records/list-registrations.js';
@@ -13,13 +15,19 @@ import { describeLostNetwork } from '../records/lost-network.js';
 import { OWNER_LABEL, RUN_LABEL } from '../records/ownership.js';
 import { DEFAULT_ROOT } from '../records/registry-paths.js';
 import { explainMissing, readAgentView, type MissingRecord } from './explain-missing.js';
-import type { AgentPresence } from './running-agent.js';
+import { findAgent, type AgentPresence } from './running-agent.js';
 
 export interface Unregistered {
   readonly container: string;
   /** Null if the container has no service. */
   readonly service: string | null;
   readonly cause: string;
+  /** Present if the container belongs to another ZooKeeper, or if the agent's filter excludes it. */
+  readonly skipped?: boolean;
+}
+
+export function toUnregistered({ name }: ContainerSummary, { kind, service, cause }: MissingRecord): Unregistered {
+  return { container: name, service, cause, ...(isSkip(kind) && { skipped: true }) };
 }
 
 export interface UnregisteredQuery extends RegistryQuery, SelectedRegistry {
@@ -36,6 +44,7 @@ interface Listing {
 export interface Explanation {
   readonly unregistered: readonly Unregistered[];
   readonly agent: AgentPresence['state'];
+  readonly filter: ContainerFilter;
 }
 
 const byContainer = (a: Unregistered, b: Unregistered): number => compare(a.container, b.container);
@@ -69,13 +78,12 @@ export async function explainUnregistered(
     (service === (selectedService ?? service) && ['', service, id, `${service}/${id}`].includes(name));
   const unregistered = containers.flatMap((container): Unregistered[] => {
     const missing = explainMissing(container, registrations, agentView).filter(isSelected);
-    if (!named || missing.length > 0)
-      return missing.map(({ service, cause }) => ({ container: container.name, service, cause }));
+    if (!named || missing.length > 0) return missing.map((record) => toUnregistered(container, record));
     return [
       { container: container.name, service: null, cause: findStateProblem(container) ?? explainNoService(container) },
     ];
   });
-  return { unregistered: unregistered.sort(byContainer), agent: agentView.agent.state };
+  return { unregistered: unregistered.sort(byContainer), agent: agentView.agent.state, filter: agentView.agent.filter };
 }
 
 /** Returns whether a container is worth an inspection. One without a label may name its service in a variable. */
@@ -90,8 +98,15 @@ function isCandidate(container: ContainerSummary, query: UnregisteredQuery): boo
 const hasCrashed = ({ labels, exitCode }: ContainerSummary): boolean =>
   RUN_LABEL in labels && exitCode !== null && !STOP_CODES.report.includes(exitCode);
 
-/** Returns the active or crashed containers without a record whose cause the listing already shows. Pure. */
-export function listEvidentlyUnregistered({ view, registrations }: Listing, query: UnregisteredQuery): Unregistered[] {
+/**
+ * Returns the active or crashed containers without a record whose cause the listing already shows. Only if there are
+ * any, it reads the agent's filter.
+ */
+export async function listEvidentlyUnregistered(
+  session: ZooKeeperSession,
+  { view, registrations }: Listing,
+  query: UnregisteredQuery,
+): Promise<Unregistered[]> {
   const registeredIds = new Set(registrations.map(({ container }) => container?.id));
   const listedServices = new Set(registrations.map(({ service }) => service));
   // The records show which managed ensemble an address belongs to, without another request.
@@ -109,5 +124,8 @@ export function listEvidentlyUnregistered({ view, registrations }: Listing, quer
     const cause = describeLostNetwork(container) ?? findStateProblem(container);
     return cause === undefined ? [] : [{ container: container.name, service, cause }];
   });
-  return unregistered.sort(byContainer);
+  if (unregistered.length === 0) return [];
+  const { filter } = await findAgent(session, view.engine.id, query.root);
+  const matching = view.containers.filter((container) => findFilterMismatch(container, filter) === undefined);
+  return unregistered.filter(({ container }) => matching.some(({ name }) => name === container)).sort(byContainer);
 }

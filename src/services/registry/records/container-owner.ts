@@ -2,6 +2,8 @@
 import { memberClusterOf, networkName } from '../../../cluster/index.js';
 import type { ContainerDetails, ContainerSummary, Engine } from '../../../engine/index.js';
 import { inspectAll } from '../../../servers/access/index.js';
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
+import type { SessionOptions, ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { AdvertiseMode } from './advertise.js';
 import { hasHostName, identifyServers, isServer, networksOf, resolveServers } from './identify-servers.js';
 import { namedServices, SERVICE_LABEL } from './labels.js';
@@ -17,7 +19,16 @@ import {
   type RegistryIdentity,
 } from './ownership.js';
 
+/** The means to check whether another ZooKeeper on the engine has a claim to a balancer. */
+export interface RivalAccess {
+  /** Opens a session without credentials, which are meant only for the selected ZooKeeper. */
+  readonly open: (options: Pick<SessionOptions, 'servers' | 'chroot' | 'timeoutMs'>) => Promise<ZooKeeperSession>;
+  /** Reports a check that has had no result. */
+  readonly warn?: (text: Suggestion) => void;
+}
+
 export interface SelectedRegistry extends RegistryIdentity {
+  readonly rivals?: RivalAccess;
   /** The containers that may be servers. Without them, only labels and the names of members reveal an owner. */
   readonly neighbours?: readonly ContainerDetails[];
 }

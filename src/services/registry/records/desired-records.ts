@@ -3,9 +3,11 @@ import { networkName, parseContainerName } from '../../../cluster/index.js';
 import type { ContainerDetails, ContainerSummary, EngineIdentity, ExposedPort } from '../../../engine/index.js';
 import { messageOf, ZkdError } from '../../../errors.js';
 import { serviceAddress, type AdvertiseMode } from './advertise.js';
-import { findExclusion, type SelectedRegistry } from './container-owner.js';
+import { findFilterMismatch, type ContainerFilter } from './container-filter.js';
+import { findExclusion, type Exclusion, type SelectedRegistry } from './container-owner.js';
 import { findStateProblem } from './container-state.js';
 import {
+  describeIdSource,
   labelledService,
   namedServices,
   SERVICE_LABEL,
@@ -20,6 +22,7 @@ import { instancePath } from './registry-paths.js';
 
 export interface RegistrationRules extends LabelRules, SelectedRegistry {
   readonly root: string;
+  readonly filter?: ContainerFilter;
   /** The network whose address is registered if a container is on several networks and no label selects one. */
   readonly network?: string;
   /** The address at which others reach the engine's host. */
@@ -29,12 +32,17 @@ export interface RegistrationRules extends LabelRules, SelectedRegistry {
 export interface DesiredRecord {
   readonly path: string;
   readonly record: Omit<ZkdRecord, 'registeredAtMs'>;
+  /** The setting from which the id comes, unless it is the default. */
+  readonly idSource?: string;
 }
 
 /** A service of a container that gets no record. */
 export interface Omission {
-  /** Whether the container has another ensemble, is not healthy, waits for a file, or has no usable port or address. */
-  readonly kind: 'elsewhere' | 'state' | 'configuration' | 'address';
+  /**
+   * Whether the agent's filter excludes the container, or it has another ensemble, is not healthy, waits for a file, or
+   * has no usable port or address.
+   */
+  readonly kind: 'filtered' | 'elsewhere' | 'state' | 'configuration' | 'address';
   readonly service: string;
   readonly id: string;
   readonly cause: string;
@@ -61,6 +69,9 @@ export interface EngineFacts {
 
 type Obstacle = Pick<Omission, 'kind' | 'cause'>;
 
+/** Whether the agent leaves the container alone on purpose, so that its state and its settings do not matter. */
+export const isSkip = (kind: string | undefined): boolean => kind === 'filtered' || kind === 'elsewhere';
+
 const WAITING_FOR_FILE: Obstacle = {
   kind: 'configuration',
   cause: 'it is waiting for its file from "zkd config sync"',
@@ -75,10 +86,9 @@ export function desiredRecords(
 ): DesiredRecords {
   const reachable = withNetwork(container, engine);
   const { services, network: ownNetwork, problems, notes } = servicesOf(reachable, rules);
-  const exclusion = findExclusion(container, rules);
-  const obstacle: Obstacle | undefined = exclusion
-    ? { kind: 'elsewhere', cause: exclusion.cause }
-    : findObstacle(container);
+  const mismatch = findFilterMismatch(container, rules.filter);
+  const exclusion = mismatch === undefined ? findExclusion(container, rules) : undefined;
+  const obstacle = findObstacle(container, mismatch, exclusion);
   const network = ownNetwork ?? rules.network ?? findEnsembleNetwork(reachable, rules, engine);
   const { marks = new Set() } = engine;
   const isWaiting = (service: string): boolean =>
@@ -87,7 +97,7 @@ export function desiredRecords(
     awaitsConfiguration(marks, rules.root, service, container.id);
   const decide = (desired: DesiredService): DesiredRecord | Omission => {
     const { service, id = defaultInstanceId(container.id, desired) } = desired;
-    if (obstacle?.kind === 'elsewhere') return { ...obstacle, service, id };
+    if (obstacle && isSkip(obstacle.kind)) return { ...obstacle, service, id };
     // A container is often unhealthy because its file is missing.
     if (isWaiting(service)) return { ...WAITING_FOR_FILE, service, id };
     if (obstacle) return { ...obstacle, service, id };
@@ -103,7 +113,7 @@ export function desiredRecords(
   return {
     records: decisions.filter((decision) => 'record' in decision),
     omissions: [...omitted, ...listWithoutPort(reachable, services, obstacle ?? noPort)],
-    problems: obstacle?.kind === 'elsewhere' ? [] : [...problems, ...addressProblems],
+    problems: isSkip(obstacle?.kind) ? [] : [...problems, ...addressProblems],
     notes: obstacle ? [] : notes,
     ...(isSkipped && {
       skipNote: `it is skipped, because ${exclusion.cause}. To register it anyway, ${exclusion.override}`,
@@ -111,8 +121,14 @@ export function desiredRecords(
   };
 }
 
-/** Returns what in a container's state keeps all its services out of the registry. */
-function findObstacle(container: ContainerDetails): Obstacle | undefined {
+/** Returns what keeps all services of a container out of the registry. */
+function findObstacle(
+  container: ContainerDetails,
+  mismatch: string | undefined,
+  exclusion: Exclusion | undefined,
+): Obstacle | undefined {
+  if (mismatch !== undefined) return { kind: 'filtered', cause: mismatch };
+  if (exclusion) return { kind: 'elsewhere', cause: exclusion.cause };
   const loss = describeLostNetwork(container);
   const cause = findStateProblem(container);
   if (cause === undefined) return undefined;
@@ -186,7 +202,7 @@ function recordOf(
       engine,
       isAgentManaged: true,
     };
-    return { path: instancePath(root, service, id), record };
+    return { path: instancePath(root, service, id), record, idSource: describeIdSource(container, port) };
   } catch (error) {
     const loss = describeLostNetwork(container);
     return loss === undefined ? describeAddressError(error, name) : withNetworkFix(loss);

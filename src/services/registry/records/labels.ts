@@ -6,6 +6,7 @@
 import { UDP_TAG } from './filter-instances.js';
 import { isOneOff, type ContainerDetails, type ContainerHealth, type ExposedPort } from '../../../engine/index.js';
 import type { AdvertiseMode } from './advertise.js';
+import { RUN_LABEL } from './ownership.js';
 import type { ZkdRecord } from './records.js';
 import { describeSecretMetadata, withoutSecretMetadata } from './secret-variables.js';
 
@@ -151,6 +152,20 @@ export function servicesOf(container: LabelledContainer, rules: LabelRules): Des
   return { services, network: labels[SERVICE_LABEL.network] || undefined, problems, notes };
 }
 
+/** Names the setting from which the id of a port's instance comes. Returns undefined for the default id. */
+export function describeIdSource(container: LabelledContainer, port: number): string | undefined {
+  const { labels } = container;
+  const flag = RUN_LABEL in labels ? ', which --id or ZKD_ID of "zkd containers run" has set' : '';
+  if (labels[SERVICE_LABEL.id]) return `the label ${SERVICE_LABEL.id}${flag}`;
+  const { id, idKey } = portSettings(container, String(port));
+  if (id === '') return undefined;
+  return idKey in labels ? `the label ${idKey}` : `the variable ${idKey}`;
+}
+
+/** Adds the source of an id to the report that another instance has it. */
+export const withIdSource = (text: string, idSource: string | undefined): string =>
+  idSource === undefined ? text : `${text}; the id comes from ${idSource}`;
+
 /** Returns the warning that is shown wherever the Spring payload is requested. */
 export const springPayloadWarning = (service: string): string =>
   `Curator clients without Spring Cloud cannot read the records of "${service}", because they have the Spring payload`;
@@ -233,6 +248,8 @@ interface PortSettings {
   readonly name: string;
   readonly isNamedByPort: boolean;
   readonly id: string;
+  /** The name of the label or variable that has the id. */
+  readonly idKey: string;
   readonly tags: readonly string[];
   readonly ignore: boolean;
   readonly metadata: Readonly<Record<string, string>>;
@@ -245,11 +262,13 @@ interface PortSettings {
 function portSettings({ env, labels }: LabelledContainer, port: string): PortSettings {
   const settings = new Map<string, string>();
   const portSpecificKeys = new Set<string>();
+  let idKey = '';
   for (const [variable, value] of [...Object.entries(env), ...Object.entries(labels)]) {
     if (!variable.startsWith('SERVICE_')) continue;
     const key = variable.slice('SERVICE_'.length).toLowerCase();
     if (portSpecificKeys.has(key)) continue;
     const [, portInName, rest] = /^([+-]?\d+)_(.*)$/s.exec(key) ?? [];
+    if (key === 'id' || key === `${port}_id`) idKey = variable;
     if (portInName === undefined || rest === undefined) settings.set(key, value);
     else if (portInName === port) {
       settings.set(rest, value);
@@ -260,6 +279,7 @@ function portSettings({ env, labels }: LabelledContainer, port: string): PortSet
   return {
     name,
     id,
+    idKey,
     tags: splitTags(tags),
     ignore: ignore !== '',
     metadata,

@@ -33,7 +33,7 @@ export interface RegistrationCheck {
 
 /**
  * Resolves when each of the containers has a usable record of the service. Rejects with `timeout` if that takes too
- * long, or immediately if a container has exited and will not be restarted.
+ * long, or immediately if a container has exited and will not be restarted, or the agent's filter excludes it.
  */
 export async function awaitRegistered(
   session: ZooKeeperSession,
@@ -44,21 +44,21 @@ export async function awaitRegistered(
   const warn = withoutRepetitions((text) => request.observer?.warn(text));
   const obstacles = new WaitObstacles(session, request, warn);
   let check!: RegistrationCheck;
-  const poll = async (): Promise<'registered' | 'exited' | undefined> => {
+  const poll = async (): Promise<'registered' | 'failed' | undefined> => {
     check = await checkRegistered(session, engine, request);
     if (check.missing.length === 0) return 'registered';
-    if (check.exited.length > 0) return 'exited';
+    if (check.exited.length > 0) return 'failed';
     request.onWait?.(check.missing.length);
     const containers = await Promise.all(check.missing.map((id) => engine.findContainer(id)));
     const unready = containers.filter((container) => container !== undefined);
     for (const container of unready) wait.extendIfStarting(container);
     await obstacles.report(unready, check);
-    return undefined;
+    return obstacles.hasExcluded ? 'failed' : undefined;
   };
   const outcome = await wait.until(poll, POLL_INTERVAL_MS);
   if (outcome === 'registered') return;
   const summary =
-    outcome === 'exited'
+    outcome === 'failed'
       ? 'cannot all be registered'
       : `were not all registered within ${formatDurationMs(wait.timeoutMs)}`;
   const failure = { summary, containers: check.missing, registrations: check.registrations };

@@ -12,7 +12,7 @@ import { listSecrets, redactOutput } from '../../../runtime/text/application-sec
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { explainMissing, readAgentView, type MissingRecord } from '../agent/explain-missing.js';
-import { START_AGENT } from '../agent/running-agent.js';
+import { startAgentCommand, type AgentPresence } from '../agent/running-agent.js';
 import { describeContainerState, findStateProblem } from '../records/container-state.js';
 import type { Registration } from '../records/join-containers.js';
 import { effectiveHealth, explainNoService } from '../records/labels.js';
@@ -61,20 +61,30 @@ export async function notReadyError(
       return {
         container: container?.name ?? id.slice(0, 12),
         cause: restart ?? causeOf(container, record, missing),
-        isUnwritten: missing?.kind === 'unwritten',
+        kind: missing?.kind,
         log: [...log, ...(checkOutput ?? [])],
       };
     }),
   );
-  const needsAgent = agentView.agent.state === 'absent' && explained.some(({ isUnwritten }) => isUnwritten);
+  const kinds = explained.map(({ kind }) => kind);
   const unregistered = explained.map(({ container, cause, log }): UnregisteredContainer => ({ container, cause, log }));
   const lines = unregistered.map(({ container, cause, log }) =>
     [`  ${container}: ${cause}`, ...log.map((line) => `    | ${line}`)].join('\n'),
   );
   return new ZkdError('timeout', [`The containers of service "${service}" ${summary}`, ...lines].join('\n'), {
-    suggestions: [...(needsAgent ? [START_AGENT] : remedies), cmd`zkd containers ls ${service}`],
+    suggestions: [...(chooseRemedies(kinds, agentView.agent) ?? remedies), cmd`zkd containers ls ${service}`],
     details: { service, lacking: unregistered },
   });
+}
+
+/** Returns the remedies if the cause lies with the agent. */
+function chooseRemedies(
+  kinds: readonly (MissingRecord['kind'] | undefined)[],
+  { state, filter }: AgentPresence,
+): Suggestion[] | undefined {
+  if (kinds.includes('filtered'))
+    return ['Give the containers what the filter requires, or start the agent with another --filter'];
+  return state === 'absent' && kinds.includes('unwritten') ? [startAgentCommand(filter)] : undefined;
 }
 
 /** Returns the last line of a health check that keeps the container out of service, or undefined if none does. */

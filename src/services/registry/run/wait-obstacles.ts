@@ -1,11 +1,13 @@
 /** Reports what blocks a wait for records, while that wait continues. */
-import type { ContainerDetails } from '../../../engine/index.js';
+import type { ContainerDetails, Engine } from '../../../engine/index.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { explainMissing, readAgentView } from '../agent/explain-missing.js';
-import { WAITING_FOR_AGENT } from '../agent/running-agent.js';
+import { describeAgentWait, findAgent } from '../agent/running-agent.js';
+import { findFilterMismatch } from '../records/container-filter.js';
 import type { EngineView, Registration } from '../records/join-containers.js';
 import { effectiveHealth } from '../records/labels.js';
+import { viewEngine } from '../records/list-registrations.js';
 import { causeOf, type AwaitedService } from './not-ready-error.js';
 
 /** The time between two searches. It is also what an agent gets to remove an old record, or to write a new one. */
@@ -17,6 +19,8 @@ interface Listing {
 }
 
 export class WaitObstacles {
+  /** Whether the filter of the running agent excludes a container, so that waiting cannot help. */
+  hasExcluded = false;
   #searchedAtMs: number | undefined;
 
   /** `warn` is called again for an obstacle that lasts. */
@@ -35,11 +39,28 @@ export class WaitObstacles {
     const agentView = await readAgentView(this.session, view, { root });
     for (const container of unready) {
       const record = registrations.find((registration) => registration.container?.id === container.id);
-      if (!record && agentView.agent.state === 'absent') this.warn(WAITING_FOR_AGENT);
+      if (!record && agentView.agent.state === 'absent') this.warn(describeAgentWait(agentView.agent.filter));
       const missing = explainMissing(container, registrations, agentView).find((entry) => entry.service === service);
+      this.hasExcluded ||= missing?.kind === 'filtered' && agentView.agent.state === 'running';
       const isStarting = container.state !== 'running' || effectiveHealth(container) === 'starting';
-      if (isFirst || isStarting || missing?.kind === 'unwritten') continue;
+      if (this.hasExcluded || isFirst || isStarting || missing?.kind === 'unwritten') continue;
       this.warn(`${container.name} is not ready yet: ${causeOf(container, record, missing)}`);
     }
   }
+}
+
+/** Returns a warning for each of these containers that the filter of the running agent excludes. */
+export async function describeExcluded(
+  session: ZooKeeperSession,
+  engine: Engine,
+  root: string,
+  ids: readonly string[],
+): Promise<string[]> {
+  const view = await viewEngine(engine);
+  const { state, filter } = await findAgent(session, view.engine.id, root);
+  if (state !== 'running') return [];
+  return view.containers.flatMap((container) => {
+    const mismatch = ids.includes(container.id) ? findFilterMismatch(container, filter) : undefined;
+    return mismatch === undefined ? [] : `The agent does not register ${container.name}, because ${mismatch}`;
+  });
 }

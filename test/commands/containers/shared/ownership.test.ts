@@ -1,5 +1,6 @@
 /** Which containers belong to a ZooKeeper if its engine has several. */
 import { beforeEach, describe, expect, it } from 'vitest';
+import type { ContainerSpec } from '../../../../src/engine/index.js';
 import type { Registration } from '../../../../src/services/registry/index.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { createBystanderWorld, SHOP, type BystanderWorld } from '../../../support/worlds/bystander-world.js';
@@ -120,4 +121,27 @@ it('containers rm does not suggest another project in place of a missing one', a
   const { exitCode, stderr } = await world.run('containers:rm web --force --docker gone');
   expect(exitCode).toBe(3);
   expect(stderr).not.toContain('--docker shop');
+});
+
+it('containers ls on an empty registry summarizes the containers of other ZooKeepers', async () => {
+  await world.succeed('containers:rm web --force --cluster blue');
+  await world.engine.removeContainer('blue-labelled', { force: true });
+  await world.succeed('containers:agent --explicit --once --cluster blue');
+  const { stderr } = await world.succeed('containers:ls --cluster blue');
+  expect(stderr.match(/^Warning: .*/gm)).toEqual([expect.stringContaining('Skipped 2 containers')]);
+  expect((await world.succeed('containers:ls web --cluster blue')).stderr).toContain('shop-web is not registered');
+});
+
+it.each([
+  ['the label zkd.id', { labels: { 'zkd.id': 'one' } }],
+  ['the label SERVICE_ID', { labels: { SERVICE_ID: 'one' } }],
+  ['the variable SERVICE_80_ID', { env: { SERVICE_80_ID: 'one', SERVICE_ID: 'all' } }],
+])('a clash of two records names %s', async (source, settings: Pick<ContainerSpec, 'labels' | 'env'>) => {
+  const register = 'containers:register --service web --port 80 --persistent --cluster blue';
+  await world.succeed(`${register} blue-web --id one`);
+  const { spec } = world.engine.container('blue-labelled');
+  await world.start({ ...spec, name: 'twin', env: settings.env, labels: { ...spec.labels, ...settings.labels } });
+  for (const line of ['containers:agent --explicit --once', 'containers:inspect twin'])
+    expect((await world.run(`${line} --cluster blue`)).stderr, line).toContain(`the id comes from ${source}`);
+  expect((await world.run(`${register} twin`, { env: { ZKD_ID: 'one' } })).stderr).toContain('comes from ZKD_ID');
 });

@@ -336,7 +336,7 @@ describe('an agent', () => {
     await run('web-2', { labels });
     await expect
       .poll(() => agent.messages('problem'), WAIT)
-      .toEqual(['web-2: Another instance is registered as "/docker/web/one"']);
+      .toEqual(['web-2: Another instance is registered as "/docker/web/one"; the id comes from the label zkd.id']);
     await engine.killContainer(first, 'KILL');
     await expectRecords('web/web-2 IP:80');
   });
