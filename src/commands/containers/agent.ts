@@ -252,7 +252,7 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
       const engine = await this.engine(flags);
       const identity = await this.registryIdentity(engine);
       const result = this.#printResult(await previewAgent({ ...rules, ...identity }, engine, session));
-      const balancers = await findRegistryBalancers(session, engine, identity);
+      const balancers = await findRegistryBalancers(session, engine, { ...identity, isAgent: true });
       for (const { name } of balancers)
         this.output.printInfo(`An agent also keeps the servers of balancer "${name}" up to date`);
       return result;

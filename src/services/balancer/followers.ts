@@ -17,7 +17,7 @@ import { asBalancer, newerBalancerError, type Balancer } from './observe.js';
 import type { UpRequest } from './up-request.js';
 
 export interface FollowedZooKeeper extends SelectedRegistry {
-  /** Whether this process is the agent of that ZooKeeper. */
+  /** Whether the decision is for the agent of that ZooKeeper. */
   readonly isAgent?: boolean;
 }
 
@@ -87,7 +87,7 @@ const describeRepair = (name: string): Advice =>
 export const describeSkip = (name: string, { cause }: BalancerSkip): Advice =>
   advice`${name}: it is not updated, because ${cause}. ${describeRepair(name)}`;
 
-async function follows(engine: Engine, balancer: Balancer, selected: SelectedRegistry): Promise<boolean> {
+async function follows(engine: Engine, balancer: Balancer, selected: FollowedZooKeeper): Promise<boolean> {
   const standing = await readStanding(engine, balancer, selected);
   if (typeof standing === 'string') return standing === 'own';
   const skip = await decideContest(engine, standing, selected);
@@ -98,7 +98,7 @@ async function follows(engine: Engine, balancer: Balancer, selected: SelectedReg
 export async function selectFollowers(
   engine: Engine,
   balancers: readonly Balancer[],
-  selected: SelectedRegistry,
+  selected: FollowedZooKeeper,
 ): Promise<Balancer[]> {
   const results = await Promise.all(balancers.map((balancer) => follows(engine, balancer, selected)));
   return balancers.filter((_, index) => results[index]);

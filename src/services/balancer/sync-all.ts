@@ -1,16 +1,10 @@
 /** Updates the balancers of an engine once. */
 import { guardChanges, type Engine } from '../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
-import {
-  findRegistryId,
-  listRegistrations,
-  servicePath,
-  type AddressedRegistration,
-  type SelectedRegistry,
-} from '../registry/index.js';
+import { findRegistryId, listRegistrations, servicePath, type AddressedRegistration } from '../registry/index.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { selectFollowers } from './followers.js';
+import { selectFollowers, type FollowedZooKeeper } from './followers.js';
 import { readStateAfterChecks } from './haproxy/inside.js';
 import { describeRegistry } from './model/settings.js';
 import { findBalancers, type Balancer } from './observe.js';
@@ -34,7 +28,7 @@ export interface SyncedBalancer {
 export async function findRegistryBalancers(
   session: ZooKeeperSession,
   engine: Engine,
-  selected: SelectedRegistry,
+  selected: FollowedZooKeeper,
   names: readonly string[] = [],
 ): Promise<Balancer[]> {
   const [all, registryId] = await Promise.all([findBalancers(engine), findRegistryId(session)]);

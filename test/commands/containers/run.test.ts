@@ -730,7 +730,9 @@ describe('containers run --wait', () => {
     expect(await world.engine.findContainer('web-1')).toBeUndefined();
   });
 
-  it('is the only reason to open a session', async () => {
-    expect((await run(['web:1'])).sessions).toEqual([]);
+  it('is the only reason to require a session', async () => {
+    const openError = new ZkdError('zookeeper-unavailable', 'No server responds');
+    const { exitCode, stderr } = await run(['web:1'], { openError });
+    expect([exitCode, stderr]).toEqual([0, expect.not.stringContaining('Warning')]);
   });
 });

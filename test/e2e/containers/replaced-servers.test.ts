@@ -25,7 +25,7 @@ it('an agent registers the containers of the servers that are now at its address
   };
 
   await startServer('first', '--publish', `${address}:2181`);
-  const flags = `--explicit --filter network=${name} --connect ${address} --session-timeout 4s`;
+  const flags = `--explicit --connect ${address} --session-timeout 4s`;
   const agent = startZkd(`containers agent ${flags}`.split(' '));
   ensembles.defer(async () => agent.kill('SIGKILL'));
   let log = '';

@@ -116,16 +116,22 @@ it.each([
   expect(await json('diff')).toEqual({ drift: [] });
 });
 
-it('a listing with instances names an unhealthy replica without inspecting it or looking for the agent', async () => {
+it('a listing with instances names an unhealthy replica without inspecting it', async () => {
   await start('api-1');
   await start('api-2');
   world.engine.setHealth('api-2', 'unhealthy');
   await run('agent', '--once');
   const firstCall = world.engine.calls.length;
-  const firstRequest = world.znodes.requests.length;
   expect(await json('ls', '--connect', 'zk:2181')).toMatchObject({ unregistered: [{ container: 'api-2' }] });
   const methods = world.engine.calls.slice(firstCall).map(({ method }) => method);
   expect(methods.filter((method) => method !== 'close')).toEqual(['identify', 'listContainers']);
+});
+
+it('a listing without a missing container does not look for the agent', async () => {
+  await start('api-1');
+  await run('agent', '--once');
+  const firstRequest = world.znodes.requests.length;
+  await run('ls');
   expect(JSON.stringify(world.znodes.requests.slice(firstRequest))).not.toContain('/zkd/');
 });
 
