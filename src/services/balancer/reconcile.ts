@@ -172,8 +172,9 @@ class Reconciler {
   async #readStandings(balancers: readonly Balancer[], followed: FollowedZooKeeper): Promise<Map<Balancer, Standing>> {
     const { engine, log } = this.#request;
     const standings = new Map<Balancer, Standing>();
-    for (const id of this.#decisions.keys())
-      if (!balancers.some(({ container }) => container.id === id)) this.#decisions.delete(id);
+    // A check that is in flight must still find its last decision.
+    const currentIds = new Set([...this.#reconciling, ...balancers.map(({ container }) => container.id)]);
+    for (const id of this.#decisions.keys()) if (!currentIds.has(id)) this.#decisions.delete(id);
     for (const balancer of balancers) {
       const { name, container, creation } = balancer;
       const standing = await readStanding(engine, balancer, followed);

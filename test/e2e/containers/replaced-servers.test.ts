@@ -4,7 +4,7 @@ import { removeContainers } from '../../support/app-containers.js';
 import { freePort } from '../../support/free-port.js';
 import { docker, IMAGE, succeed, useEnsembles } from '../../support/scenario.js';
 import { HAPROXY } from '../../support/scenarios/balanced-services.js';
-import { startZkd } from '../../support/zkd.js';
+import { startZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 const POLL = { timeout: 60_000, interval: 250 };
@@ -12,7 +12,6 @@ const POLL = { timeout: 60_000, interval: 250 };
 it('an agent registers the containers of the servers that are now at its address', async () => {
   const name = ensembles.name();
   const address = `127.0.0.1:${await freePort()}`;
-  const zkd = (line: string) => succeed(line.split(' '));
   ensembles.defer(async () => {
     await removeContainers(`${name}-`);
     await docker('network', 'rm', name);
@@ -21,7 +20,7 @@ it('an agent registers the containers of the servers that are now at its address
   const startServer = async (suffix: string, ...flags: string[]): Promise<void> => {
     const variables = ['--env', 'ZOO_ADMINSERVER_ENABLED=false', '--env', 'JVMFLAGS=-Xmx64m -XX:TieredStopAtLevel=1'];
     await docker('run', '--detach', '--name', `${name}-${suffix}`, ...variables, ...flags, IMAGE);
-    await zkd(`cluster wait --docker ${name}-${suffix} --timeout 60s`);
+    await succeed(['cluster', 'wait', '--docker', `${name}-${suffix}`, '--timeout', '60s']);
   };
 
   await startServer('first', '--publish', `${address}:2181`);
@@ -34,6 +33,7 @@ it('an agent registers the containers of the servers that are now at its address
   await docker('rm', '--force', '--volumes', `${name}-first`);
   await startServer('second', '--publish', `${address}:2181`, '--network', name);
   const target = `--connect ${name}-second:2181 --network ${name}`;
-  await zkd(`containers run --service ${name} --port 80 --name ${name}-web ${target} ${HAPROXY} -- sleep 600`);
+  const run = `containers run --service ${name} --port 80 --name ${name}-web ${target} ${HAPROXY} -- sleep 600`;
+  expect(await zkd(run.split(' '))).toMatchObject({ exitCode: 0 });
   await expect.poll(() => log, POLL).toMatch(new RegExp(`registered .*${name}-web`));
 });
