@@ -90,6 +90,8 @@ async function measureInspection(command: string, flag: '--cluster' | '--connect
   const lockWorld = await createLockWorld();
   const { engine, members, znodes, connect } = lockWorld;
   const world = { engine, zooKeeper: members, znodes };
+  // The clients have not moved from the member that they connect to.
+  znodes.serverId = 2;
   for (const path of ['/held', '/free', '/election']) znodes.put(path);
   await enqueue(await lockWorld.client('web-1', SERVICE_LABELS), '/held');
   await enqueue(await lockWorld.client('web-2', SERVICE_LABELS), '/election', 'latch-');

@@ -102,6 +102,8 @@ export class FakeZooKeeper {
   maxInFlight = 0;
   readonly #sessions = new Map<string, FakeSession>();
   readonly #failures: Failure[] = [];
+  /** The first byte of new session ids, which a real server sets to its own id. */
+  serverId = 16;
   #count = 0;
 
   constructor() {
@@ -179,7 +181,7 @@ export class FakeZooKeeper {
     for (const { scheme, credential } of options.auth ?? [])
       if (scheme !== 'digest' || !credential.includes(':'))
         throw sessionError('auth-failed', { verb: 'open', path: '/' });
-    const id = `0x1000000000000${(++this.#count).toString(16).padStart(3, '0')}`;
+    const id = `0x${this.serverId.toString(16)}00000000000${(++this.#count).toString(16).padStart(3, '0')}`;
     const session = new FakeSession(this, { id, address: `${from}:${40_000 + this.#count}` }, options);
     this.#sessions.set(session.id, session);
     return session;

@@ -80,13 +80,13 @@ export function describeNamedOwner(owner: Owner, names: readonly string[]): stri
 }
 
 /**
- * Returns a contender's declared name in quotes, or an empty string. The name is shown for election candidates, and for
+ * Returns a contender's declared name, if it is shown. It is shown for election candidates, and for
  * lock contenders whose container or pod is unknown. The leader's name is left out, because the heading has it.
  */
-function quotedName(contender: Contender, isFirst: boolean): string {
+function listShownNames(contender: Contender, isFirst: boolean): string[] {
   const isShown = contender.mode === 'leader' ? !isFirst : (contender.owner.container ?? contender.owner.pod) === null;
   const name = isShown ? contenderName(contender) : null;
-  return name === null ? '' : ` "${shortenName(name)}"`;
+  return name === null ? [] : [name];
 }
 
 function queueLines(lines: readonly Line[], style: Style): string[] {
@@ -96,7 +96,7 @@ function queueLines(lines: readonly Line[], style: Style): string[] {
     cells: [
       mark,
       contender.mode === 'leader' && contender.position > 0 ? 'candidate' : contender.mode,
-      describeOwner(contender.owner) + quotedName(contender, index === 0),
+      describeNamedOwner(contender.owner, listShownNames(contender, index === 0)),
       formatAge(contender.ageMs),
     ],
   }));

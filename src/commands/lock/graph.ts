@@ -5,6 +5,9 @@ import { renderDot, renderWaitGraph } from '../../cli/render/wait-graph.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadInspection, type GraphResult } from '../../services/recipes/index.js';
 
+const NO_WAITS = 'No session is waiting for a lock';
+const NO_KNOWN_WAITS = 'The waits at the locks that change hands are unknown. No session is waiting for another lock';
+
 export default class LockGraph extends SessionCommand<GraphResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
   static override summary = 'Show who waits for whom, and find deadlocks.';
@@ -29,7 +32,7 @@ A deadlock can be a false alarm if a client shares one session among several thr
     );
     if (this.output.isJson) return report.graph;
     if (flags.dot) this.output.print(renderDot(report));
-    else if (report.contended.length === 0) this.output.printInfo('No session is waiting for a lock');
+    else if (report.contended.length === 0) this.output.printInfo(report.isComplete ? NO_WAITS : NO_KNOWN_WAITS);
     else this.output.printReport(renderWaitGraph(report, this.output.style.stdout));
     return report.graph;
   }

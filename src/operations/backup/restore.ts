@@ -45,7 +45,7 @@ import type { ActionContext } from '../../action-context.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
 export const TOKENS_CAN_GO_BACK =
-  'Without the previous data, the last epoch is unknown, so fencing tokens can go back. Reset the services that check them';
+  'Without the previous data, the last epoch is unknown, so fencing tokens can go back. Stop the old holders, and reset the services that check the tokens';
 
 /**
  * Restores a backup. Rejects with `usage` if the backup is damaged, with `conflict` if the ensemble exists, and with

@@ -42,7 +42,8 @@ export async function readSomeSessions(
   const readView = await createViewReader(lookup);
   const search = await searchOf(lookup);
   let view = await readView(search.servers, { onlyConnections: true });
-  const isDoubtful = view.hasRepeatedMember === true || missesSession(view);
+  const isDoubtful =
+    view.hasRepeatedMember === true || missesSession(view) || sessions.some((id) => seemsMoved(id, view));
   const servers = isDoubtful ? await search.verify() : search.servers;
   warnAboutEnsembles(servers, lookup);
   if (describeRouting(servers) !== describeRouting(search.servers))
@@ -50,6 +51,15 @@ export async function readSomeSessions(
   if (view.isComplete && missesSession(view)) view = await readView(servers, {});
   warnAboutUnknownConnections(view, lookup);
   return view;
+}
+
+/**
+ * Returns whether a session is listed for another member than the one that has created it, whose id is its first byte.
+ * Either it has moved, or the list and the member's id have come from different servers behind a balancer.
+ */
+function seemsMoved(session: string, { connections }: SessionsView): boolean {
+  const member = connections.get(session)?.member ?? null;
+  return member !== null && BigInt(member) % 256n !== BigInt(session) >> 56n;
 }
 
 /** Returns what decides how servers are queried. */

@@ -35,4 +35,10 @@ describe("the member of a lock's holder", () => {
     const stderr = expect.stringContaining('reaches a different server with each connection') as string;
     expect(await inspect([await balance(members)])).toMatchObject({ stderr, document: heldAt(null) });
   });
+
+  it.each([0, 1, 2])('is never another member behind two balancers, if one starts with address %i', async (start) => {
+    const rotated = [...members.slice(start), ...members.slice(0, start)];
+    const { document } = await inspect([await balance(members), await balance(rotated)]);
+    expect(document).toMatchObject(heldAt(expect.toBeOneOf([2, null]) as number));
+  });
 });

@@ -171,7 +171,7 @@ export async function planBreak(lookup: LookupContext, path: string, force: bool
 const changingError = (path: string, force: boolean): ZkdError =>
   new ZkdError(force ? 'conflict' : 'refused', `${describeChanging(path)}, so it was not released`, {
     details: { path },
-    suggestions: ['Its holders release it by themselves. To keep it free, stop its clients'],
+    suggestions: ['To keep it free, stop its clients'],
   });
 
 const stillHeldError = (path: string, hold: MinimumHold): ZkdError =>

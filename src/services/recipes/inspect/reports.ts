@@ -27,6 +27,8 @@ export interface GraphReport {
   readonly graph: GraphResult;
   /** The same waits by lock. Unlike the edges, they grow only with the number of contenders. */
   readonly contended: readonly ContendedLock[];
+  /** Whether the holders of all locks could be read. */
+  readonly isComplete: boolean;
 }
 
 async function lookUpOwners(lookup: LookupContext, nodes: readonly (QueuedNode | null)[]): Promise<OwnerOf> {
@@ -76,7 +78,8 @@ export async function reportGraph(lookup: LookupContext, root: string): Promise<
   const owners: Record<string, Owner> = {};
   for (const { session, owner } of locks.flatMap(({ holders, waiters }) => [...holders, ...waiters]))
     if (session !== null && graphSessions.has(session)) owners[session] = owner;
-  return { graph: { ...buildWaitGraph(locks, contenderName), owners }, contended };
+  const isComplete = !locks.some(({ changing }) => changing);
+  return { graph: { ...buildWaitGraph(locks, contenderName), owners }, contended, isComplete };
 }
 
 export async function reportElections(lookup: LookupContext, root: string, onVisit?: () => void) {

@@ -1,7 +1,7 @@
 /** A lookup of a lock's owners takes further samples of the addresses only if the first responses leave doubt. */
 import { describe, expect, it } from 'vitest';
 import type { FourLetterProbe } from '../../../../src/zookeeper/index.js';
-import { clients, ownerIn, useLockClients, world } from '../../../support/fixtures/lock-clients.js';
+import { ownerIn, useLockClients, world } from '../../../support/fixtures/lock-clients.js';
 import { enqueue } from '../../../support/worlds/lock-world.js';
 
 useLockClients();
@@ -27,29 +27,41 @@ async function runThrough(routes: readonly (readonly number[])[], id = 'lock:ins
   return { ...result, samples: words.filter((word) => word === 'srvr').length };
 }
 
+async function holdAtSecondMember(): Promise<void> {
+  world.znodes.serverId = 2;
+  await enqueue(await world.client('holder'), '/locks/job');
+}
+
 const heldBy = (owner: object) => ({ lock: { holders: [{ owner }] } });
 
 describe('the addresses of a lock lookup', () => {
   it('get one sample each if they are different members', async () => {
-    await enqueue(clients()[1], '/locks/job');
+    await holdAtSecondMember();
     const result = await runThrough([[1], [2], [3]]);
-    expect(result).toMatchObject({ samples: 3, stderr: '', document: heldBy(ownerIn('worker-2')) });
+    expect(result).toMatchObject({ samples: 3, stderr: '', document: heldBy(ownerIn('holder')) });
   });
 
   it.each([
     ['there is only one', [[1, 2, 3]]],
     ['two respond as the same member', [[1, 2, 3], [2], [3]]],
     ['two list the same session', [[1], [2], [3, 2]]],
+    [
+      "the holder's session is listed for another member",
+      [
+        [1, 2, 3],
+        [2, 3, 1],
+      ],
+    ],
     ["no list has the holder's session", [[2, 3, 1], [1]]],
   ])('are checked for a balancer if %s', async (_, routes) => {
-    await enqueue(clients()[1], '/locks/job');
+    await holdAtSecondMember();
     const { stderr, document } = await runThrough(routes);
     expect(stderr).toContain(BALANCER);
-    expect(document).toMatchObject(heldBy({ container: { name: 'worker-2' } }));
+    expect(document).toMatchObject(heldBy({ container: { name: 'holder' } }));
   });
 
   it('are always checked for a balancer before a lock is broken', async () => {
-    await enqueue(clients()[1], '/locks/job');
+    await holdAtSecondMember();
     const { stderr } = await runThrough([[1, 2, 3], [2], [3]], 'lock:break');
     expect(stderr).toContain(BALANCER);
   });

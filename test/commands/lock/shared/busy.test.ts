@@ -53,7 +53,9 @@ describe('a lock that keeps changing hands', () => {
 
   it('is named in a warning of the graph, which has none of its waits', async () => {
     handOver(numbered('lock-'));
-    expect((await world.run('lock:graph', [])).stderr).toContain(`"${PATH}" ${WARNING}`);
+    const { stderr: graphMessages } = await world.run('lock:graph', []);
+    expect(graphMessages).toContain(`"${PATH}" ${WARNING}`);
+    expect(graphMessages).toContain('are unknown');
   });
 
   it('is named in a warning of a watch, which reports none of its holders', async () => {

@@ -133,7 +133,7 @@ describe('the Graphviz output', () => {
   it('has the labels, marks deadlocks in red, and escapes special characters', () => {
     const locks = [lock('/"x"\\\n', 'a', 'b'), lock('/y', 'b', 'ac')];
     const graph = { ...buildWaitGraph(locks), owners: {} };
-    expect(renderDot({ graph, contended: listContendedLocks(locks) })).toEqual([
+    expect(renderDot({ graph, contended: listContendedLocks(locks), isComplete: true })).toEqual([
       'digraph locks {',
       '  "a" [label="a", color=red];',
       '  "b" [label="b", color=red];',
