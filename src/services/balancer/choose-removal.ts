@@ -54,7 +54,7 @@ async function selectInScope(engine: Engine, balancers: Balancer[], scope: Remov
   const isProtected = async ({ creation }: Balancer, index: number): Promise<boolean> => {
     const owner = owners[index] ?? {};
     if (name !== undefined) return existsOnEngine(engine, owner);
-    if (ownershipOf(owner, byAddress) !== 'other') return false;
+    if (ownershipOf(owner, byAddress) !== 'other') return hasOtherId(engine, owner, { ...scope, ...byAddress });
     if (identityOf(creation.registry).cluster !== undefined) return existsOnEngine(engine, owner);
     // An unrelated ZooKeeper may have got the port that the balancer has stored.
     const { kind } = await readClaim(engine, owner, scope.rivals);
@@ -63,6 +63,16 @@ async function selectInScope(engine: Engine, balancers: Balancer[], scope: Remov
   const areProtected = await Promise.all(balancers.map(isProtected));
   // Sparing one of several must not make zkd guess that another is meant.
   return areProtected.every(Boolean) ? [] : balancers;
+}
+
+/** Returns whether only the owner has the balancer's id. Two servers on one network may otherwise be one ensemble. */
+async function hasOtherId(engine: Engine, owner: RegistryIdentity, selected: SelectedRegistry): Promise<boolean> {
+  if (!owner.unmanaged || !selected.unmanaged) return false;
+  const [ofOwner, ofSelected] = await Promise.all([
+    readClaim(engine, owner, selected.rivals),
+    readClaim(engine, { connect: selected.connect, registryId: owner.registryId }, selected.rivals),
+  ]);
+  return ofOwner.kind === 'id' && ['agent', 'none'].includes(ofSelected.kind);
 }
 
 async function existsOnEngine(engine: Engine, { cluster, unmanaged, connect }: RegistryIdentity): Promise<boolean> {

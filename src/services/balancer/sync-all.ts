@@ -45,7 +45,10 @@ function otherRegistryError({ name, creation }: Balancer): ZkdError {
     'not-found',
     `Balancer "${name}" follows another registry: ${describeRegistry(creation.registry)}`,
     {
-      suggestions: ['Select that registry with --cluster or --connect'],
+      suggestions: [
+        'Select that registry with --cluster or --connect',
+        'If its ZooKeeper has got another port, remove it with "zkd lb rm", and repeat its "zkd lb up"',
+      ],
       details: { balancer: name },
     },
   );

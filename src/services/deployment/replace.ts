@@ -112,6 +112,7 @@ async function rejectExcluded(
     'timeout',
     `"${old.name}" was not stopped, because ${next.name} cannot be registered: ${mismatch}`,
     {
+      suggestions: [`Start the agent with a filter that also matches ${next.name}`],
       details: { container: old.name },
     },
   );

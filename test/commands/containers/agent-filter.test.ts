@@ -92,6 +92,12 @@ describe('the stored filter', () => {
     await once(FILTER);
   });
 
+  it('is named as the cause of a missing record while no agent runs', async () => {
+    await succeed('containers:agent --stop');
+    const { stderr } = await run('containers:inspect shop-labelled');
+    expect(stderr).toContain('The last agent has stored that filter');
+  });
+
   it('keeps a file from an excluded container until that has a record', async () => {
     const { skipped } = await json(SYNC);
     expect(skipped).toContainEqual({ container: 'shop-labelled', cause: expect.stringContaining(FILTER) as string });

@@ -216,7 +216,7 @@ class Agent {
       });
     this.#log.reportStandby(this.#identity.name, leader);
     if (difference !== undefined)
-      this.#log.reportFilterProblem(`${difference}. That is not in effect while it stands by`);
+      this.#log.reportFilterProblem(`${difference}. The filter of this agent is not in effect while it stands by`);
     this.#reportReady('standing-by');
   }
 

@@ -71,7 +71,14 @@ export function explainMissing(
       cause: describeUnwritten(servicePath(view.rules.root, service), view.agent),
     };
   };
-  return [...omissions.filter(isMissing), ...records.filter(({ record }) => isMissing(record)).map(explain)];
+  const withSource = (omission: Omission): Omission =>
+    omission.kind === 'filtered' && view.agent.state === 'absent'
+      ? { ...omission, cause: `${omission.cause}. The last agent has stored that filter, so start one with another` }
+      : omission;
+  return [
+    ...omissions.filter(isMissing).map(withSource),
+    ...records.filter(({ record }) => isMissing(record)).map(explain),
+  ];
 }
 
 function describeUnwritten(path: string, agent: AgentPresence): string {

@@ -9,14 +9,18 @@ import { describeLostNetwork } from './lost-network.js';
 /** The values of `--filter`, sorted and without duplicates. An empty filter matches every container. */
 export type ContainerFilter = readonly string[];
 
+/** Matches what the regular expressions of Go, which docker uses, and those of JavaScript do not have in common. */
+const UNPORTABLE_SYNTAX = /\[:|\(\?(?!:)|\\[ACEPQpz1-9]/;
+const NAME_SYNTAX = 'a part of the name, or a regular expression without flags, lookarounds and named classes';
+
 /** Validates one value of `--filter`. Like docker, it accepts the key in any case. */
 export function parseFilterTerm(input: string): string {
   const [key, value = ''] = splitPair(input);
   const term = `${key.toLowerCase()}=${value}`;
   if (!/^(label=[^=]|network=.|name=.)/.test(term))
     throw invalidValue('Filter', input, 'label=KEY, label=KEY=VALUE, network=NAME or name=TEXT');
-  if (term.startsWith('name=') && !toPattern(value))
-    throw invalidValue('Filter', input, 'a part of the name, or a regular expression');
+  if (term.startsWith('name=') && (!toPattern(value) || UNPORTABLE_SYNTAX.test(value)))
+    throw invalidValue('Filter', input, NAME_SYNTAX);
   return term;
 }
 

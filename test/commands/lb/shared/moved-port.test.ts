@@ -101,3 +101,12 @@ describe('a balancer whose port another ZooKeeper has', () => {
     await world.succeed('lb:rm web --force', options);
   });
 });
+
+it('lb rm with ZKD_CONNECT tells two ZooKeepers on one network apart by their ids', async () => {
+  await world.engine.connectNetwork('shop_default', 'blog-zookeeper-1');
+  const options = { env: { ZKD_CONNECT: NEW_ADDRESS } };
+  // With the same id, they may be members of one ensemble.
+  await world.succeed('lb:rm web --force --dry-run', options);
+  world.znodes.zk.put('/zkd/registry', { data: randomUUID() });
+  expect(await world.run('lb:rm web --force', options)).toMatchObject({ exitCode: 3 });
+});

@@ -37,4 +37,11 @@ describe('a filter', () => {
   it.each(['status=running', 'label', 'label=', 'label==a', 'network=', 'name=(', ''])('rejects "%s"', (term) => {
     expect(() => parseFilterTerm(term)).toThrow(expect.objectContaining({ code: 'usage' }));
   });
+
+  it.each(['[[:upper:]]', 'web\\z', 'web-(?!one)', '(?i)web', '\\pL'])(
+    'rejects %s, which docker reads differently',
+    (name) => {
+      expect(() => parseFilterTerm(`name=${name}`)).toThrow('without');
+    },
+  );
 });
