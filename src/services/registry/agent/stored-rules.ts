@@ -1,5 +1,5 @@
 /**
- * Stores the rules that outlast an agent, in the znode below which the agents queue for their lease. Other commands use
+ * Stores the rules that survive an agent, in the znode below which the agents queue for their lease. Other commands use
  * them to tell which containers the agent skips.
  */
 import { hasCode, hasReason } from '../../../errors.js';
