@@ -41,6 +41,8 @@ export function startZkd(args: readonly string[], options: ZkdOptions & { readon
   const [file = process.execPath, ...fileArgs] = commandLine;
   return execa(file, fileArgs, {
     reject: false,
+    // As with `docker stop`. zkd may wait for eight seconds until ZooKeeper ends its session.
+    forceKillAfterDelay: 10_000,
     env: { ...CLEAN, ...options.env },
     stdin: options.input === undefined ? 'ignore' : 'pipe',
     ...(options.input === undefined ? {} : { input: options.input }),
