@@ -1,6 +1,6 @@
 /** Removes the networks of an ensemble, and finds other containers that use them. */
 import { COMPOSE_LABEL, type Engine } from '../../engine/index.js';
-import { messageOf, ZkdError } from '../../errors.js';
+import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { APP_LABEL, suggestServiceRemovals } from '../observe/app-containers.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
@@ -64,6 +64,10 @@ export interface NetworkOutcome {
 
 export const NO_NETWORKS: NetworkOutcome = { removed: 0, failed: [] };
 
+const ignoreRemoval = ignoreError('A container that was removed meanwhile has left the network', {
+  only: (error) => hasReason(error, 'no-such-container'),
+});
+
 /** Disconnects external containers and removes the networks. A failure of one does not stop the others. */
 export async function removeNetworks(
   observed: ObservedEnsemble,
@@ -74,7 +78,7 @@ export async function removeNetworks(
     observed.networks.map(async ({ id, name }): Promise<string | null> => {
       const remove = async (): Promise<void> => {
         const attached = conflicts.filter(({ network }) => network === id);
-        await Promise.all(attached.map((container) => engine.disconnectNetwork(id, container.id)));
+        await Promise.all(attached.map((container) => engine.disconnectNetwork(id, container.id).catch(ignoreRemoval)));
         await engine.removeNetwork(id);
       };
       try {

@@ -124,6 +124,20 @@ describe('down', () => {
     expect(await world.inventory()).toEqual(['container app running']);
   });
 
+  it('removes the network if another container is removed just before it is disconnected', async () => {
+    const world = await upWorld(1);
+    await joinNetwork(world, 'app');
+    const { engine } = world;
+    const { id: appId } = engine.container('app');
+    const disconnect = engine.disconnectNetwork.bind(engine);
+    engine.disconnectNetwork = async (network, container) => {
+      if (container === appId) await engine.removeContainer(appId, { force: true });
+      return disconnect(network, container);
+    };
+    await world.down({ volumes: true, force: true });
+    expect(await world.inventory()).toEqual([]);
+  });
+
   it('suggests "docker compose down" for the projects on the network, and "docker stop" for the rest', async () => {
     const world = await upWorld(1);
     await joinNetwork(world, 'app');
