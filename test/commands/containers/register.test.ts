@@ -77,11 +77,18 @@ describe('containers register', () => {
         await world.run('register', [...WEB, '--id', 'one', '--persistent']);
       }),
     );
-    expect([exitCode, stderr]).toEqual([
-      3,
-      expect.stringContaining('removed "/docker/web/one" and created it again') as string,
-    ]);
+    // The command may read the record between its removal and its creation.
+    expect([exitCode, stderr]).toEqual([3, expect.stringContaining('removed "/docker/web/one"') as string]);
     expect(world.znodes.tree.stat('/docker/web/one')?.ephemeralOwner).toBeNull();
+  });
+
+  it('says that its record was created again if it finds the new one', async () => {
+    const recreate = async (): Promise<void> => {
+      world.znodes.remove('/docker/web/one');
+      world.znodes.put('/docker/web/one');
+    };
+    const { stderr } = await world.run('register', [...WEB, '--id', 'one'], onceShown(recreate));
+    expect(stderr).toContain('removed "/docker/web/one" and created it again');
   });
 
   it('exits and removes the record when the container exits', async () => {

@@ -5,7 +5,8 @@ import { useQuickTime } from '../../../support/run/quick-time.js';
 import { startAgent } from '../../../support/worlds/registry-agent.js';
 import { createRegistryWorld, type RegistryWorld } from '../../../support/worlds/registry-world.js';
 
-useQuickTime();
+// Before an agent runs, the only timer is the timeout of the wait.
+useQuickTime({ maxJumpMs: 100 });
 
 const NO_AGENT = /^Warning: No agent is running.*: zkd containers agent --explicit --detach/gm;
 const RUN = ['--service', 'web', '--port', '80', '--network', 'app', 'web:1'];
