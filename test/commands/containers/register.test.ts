@@ -70,13 +70,15 @@ describe('containers register', () => {
   });
 
   it('exits if another client recreates its record, and leaves the new record alone', async () => {
+    let recreation: Promise<unknown> | undefined;
     const { exitCode, stderr } = await world.run(
       'register',
       [...WEB, '--id', 'one'],
       onceShown(async () => {
-        await world.run('register', [...WEB, '--id', 'one', '--persistent']);
+        recreation = world.run('register', [...WEB, '--id', 'one', '--persistent']);
       }),
     );
+    await recreation;
     // The command may read the record between its removal and its creation.
     expect([exitCode, stderr]).toEqual([3, expect.stringContaining('removed "/docker/web/one"') as string]);
     expect(world.znodes.tree.stat('/docker/web/one')?.ephemeralOwner).toBeNull();
