@@ -44,10 +44,15 @@ const extractScripts = ({ file, text: code }: SourceFile): SourceFile[] =>
       : { file: `${file}/line-${line}-script-${index + 1}`, text: `#!/bin/${dialect}\n${text}\n` },
   );
 
-/** A script that zkd appends to another one uses the variables of that one. */
-const includeFirstPart = ({ file, text }: SourceFile): SourceFile => ({
+/** A script that zkd appends to others uses their variables. */
+const includeFirstParts = ({ file, text }: SourceFile): SourceFile => ({
   file,
-  text: text.replace(/^# Runs after (\S+\.sh)\..*/m, `. ${dirname(file)}/$1`),
+  text: text.replace(/^# Runs after (.+?\.sh)\..*/m, (_, names: string) =>
+    names
+      .split(' and ')
+      .map((name) => `. ${dirname(file)}/${name}`)
+      .join('; '),
+  ),
 });
 
 /** Returns the findings of ShellCheck. */
@@ -64,7 +69,7 @@ async function check(scripts: readonly SourceFile[]): Promise<string> {
 
 describe('ShellCheck', { tags: ['shellcheck'] }, () => {
   it('accepts the .sh files', async () => {
-    expect(await check(readSources('.sh').map(includeFirstPart))).toBe('');
+    expect(await check(readSources('.sh').map(includeFirstParts))).toBe('');
   });
 
   it('accepts the scripts that install, start and publish zkd', async () => {
