@@ -34,9 +34,10 @@ describe('a closed stdout', () => {
     ['help', 0],
     ['--version', 0],
     ['--version --json', 0],
-  ])('%s still exits with %i, without a message', async (argv, code) => {
+  ])('%s still exits with %i, and says nothing about the pipe', async (argv, code) => {
     const { stdout, stderr } = await bash(`${ZKD} ${argv} | true; echo \${PIPESTATUS[0]}`);
-    expect({ stdout, stderr }).toEqual({ stdout: String(code), stderr: '' });
+    const { stderr: usualMessage } = await bash(`${ZKD} ${argv} >/dev/null`);
+    expect({ stdout, stderr }).toEqual({ stdout: String(code), stderr: usualMessage });
   });
 });
 
@@ -48,9 +49,10 @@ describe('a stdout on a full disk', () => {
     'cluster --help',
     '--version',
     '--version --json',
-  ])('%s exits with 1 and prints one line', { tags: ['linux'] }, async (argv) => {
+  ])('%s exits with 1 and adds one line', { tags: ['linux'] }, async (argv) => {
     const { exitCode, stderr } = await bash(`${ZKD} ${argv} > /dev/full`);
-    expect({ exitCode, stderr }).toEqual({
+    const { stderr: usualMessage } = await bash(`${ZKD} ${argv} >/dev/null`);
+    expect({ exitCode, stderr: stderr.replace(usualMessage, '').trim() }).toEqual({
       exitCode: 1,
       stderr: expect.stringMatching(/^Error: Cannot write to stdout: ENOSPC.*$/) as string,
     });

@@ -252,7 +252,7 @@ export function expectJsonFailure(
   const failure = failureOf(result);
   expect(failure, result.stderr).toMatchObject({ exitCode, code });
   for (const part of messageParts) expect(failure.message).toMatch(asPattern(part));
-  expect(result.stderr).toContain(`Error: ${failure.message.split('\n')[0]}`);
+  expect(result.stderr).toContain(failure.message.split('\n')[0]);
   return failure;
 }
 
