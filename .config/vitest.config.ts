@@ -119,7 +119,7 @@ const onEngine = {
  * because the first such file prepares a disk for all the others.
  */
 const SLOW_FILES =
-  /(zookeeper\/session|engine\/docker-engine|leader\/container|cluster\/(roll|resize|secure|released-runbook)|e2e\/(examples|readme)|production)\.test\.ts$/;
+  /(zookeeper\/session|engine\/docker-engine|leader\/container|cluster\/(roll|resize|secure|released-runbook)|config\/delivery|e2e\/(doctor|examples|readme)|production)\.test\.ts$/;
 
 class SlowFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
