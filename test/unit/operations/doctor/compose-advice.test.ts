@@ -4,6 +4,7 @@ import { createReport, type ServerFacts } from '../../../../src/operations/docto
 import type { ContainerRun } from '../../../../src/servers/access/index.js';
 import { analyzeLog, CONFIG_FILE, withSettings } from '../../../../src/servers/server-log/index.js';
 import { clients, DISK, DOWN, factsWith, HEALTHY, inside, RUNTIME, settings } from '../../../support/doctor-facts.js';
+import { suggestStartUnlessRecreated } from '../../../../src/operations/doctor/causes/container.js';
 import { nameVariables } from '../../../../src/operations/doctor/definition/config-source.js';
 import { effectOf } from '../../../../src/runtime/text/suggestion.js';
 
@@ -54,6 +55,13 @@ describe('a fix for a compose service', () => {
       state: 'not-serving',
     });
     expect(stepsOf(service(env, { ...DOWN, log })).at(-1)).toContain(expected);
+  });
+
+  it('is followed by a start only if it keeps the container', () => {
+    const server = service(OFFICIAL, DOWN);
+    const stopped = { ...server, runtime: { ...server.runtime, state: 'stopped' } } as ServerFacts;
+    expect(suggestStartUnlessRecreated([withSettings('syncLimit')`Raise syncLimit`], stopped)).toEqual([]);
+    expect(suggestStartUnlessRecreated(['Free some space'], stopped).join()).toContain('docker start shop-zk1-1');
   });
 
   it('names a mounted configuration, and that of an unknown image', () => {

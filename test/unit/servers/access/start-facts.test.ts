@@ -50,6 +50,14 @@ it("the permissions are those of the server's user, and not of the shell", { tag
   });
 });
 
+it('a pid file of root is reported although the last logged run was not that of root', { tags: ['root'] }, async () => {
+  const path = join(folder, 'zookeeper_server.pid');
+  writeFileSync(path, '', { mode: 0o644 });
+  expect(await readAfterRun('user.name=nobody')).toMatchObject({
+    denials: expect.arrayContaining([{ permission: 'write', path }]) as unknown,
+  });
+});
+
 it('after a run as root, the permissions are those of the owner of the data folder', { tags: ['root'] }, async () => {
   expect(await readAfterRun('user.name=root')).toMatchObject({ user: 'root', ranAsRoot: false, deniedFolders: [] });
   chownSync(folder, 65_534, 65_534);
