@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { officialService, type Service } from '../support/machines/compose-project.js';
-import { IMAGE, useEnsembles } from '../support/scenario.js';
+import { docker, IMAGE, useEnsembles } from '../support/scenario.js';
 import { MIN_VOLUME_AGE_MS } from '../support/scenarios/advice/incidents.js';
 import { ComposeUser } from '../support/scenarios/compose-user.js';
 
@@ -47,6 +47,24 @@ it('a restore of replaced logs is advised only while their znodes are missing', 
   const after = (await user.askDoctor([0, 10])).checks;
   expect(after.find(({ id }) => id === 'applications')?.message).toContain('has the right one now');
   expect(after.flatMap(({ cures }) => cures).filter(isOwnRestore)).toEqual([]);
+});
+
+it('replaced logs are reported although damage hides their znodes', { timeout: 600_000 }, async () => {
+  const zk = { ...officialService(), volumes: ['data:/data'] };
+  const user = await ComposeUser.start(ensembles.name(), { services: { zk }, volumes: { data: {} } });
+  await user.zkd('znode create /damaged');
+  await user.zkd('znode create /behind');
+  const volumes = await user.listVolumes();
+  const damage = `at=$(grep -abo /damaged "$0" | cut -d: -f1); printf X | dd of="$0" bs=1 seek="$at" conv=notrunc`;
+  await docker('exec', `${user.name}-zk-1`, 'sh', '-ec', damage, '/datalog/version-2/log.1');
+  await user.compose('down --timeout 0');
+  await sleep(MIN_VOLUME_AGE_MS);
+  await user.up();
+
+  const { checks } = await user.askDoctor([10]);
+  const steps = checks.flatMap(({ cures }) => cures);
+  const restore = steps.find((step) => volumes.some((volume) => step.includes(`--from-volume ${volume}`)));
+  await expect(user.follow(restore)).rejects.toThrow('log.1 is damaged');
 });
 
 it('the znodes that brokers have failed to create are looked up', { timeout: 600_000 }, async () => {

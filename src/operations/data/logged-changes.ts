@@ -1,9 +1,9 @@
 /** Reads the changes in the transaction logs on a series of volumes. It only reads. */
 import type { Engine } from '../../engine/index.js';
 import { changesOf, type LoggedChange } from '../../zookeeper/files/index.js';
-import { readTransactionLogs } from './read-logs.js';
 import { sourceOf } from './sources/data-source.js';
 import { hasLogs } from './sources/list-data-folders.js';
+import { readLogFiles } from './sources/log-files.js';
 import { withOpenVolumes, type OpenFolder, type VolumeReading } from './sources/open-volumes.js';
 
 interface LogReading extends VolumeReading {
@@ -13,6 +13,8 @@ interface LogReading extends VolumeReading {
   /** The zxid of the snapshot that has all earlier changes. */
   readonly snapshotZxid: bigint;
   readonly visit: (change: LoggedChange, volume: string, timeMs: number) => void;
+  /** Is called for each damaged log. The changes behind the damage are not visited. */
+  readonly onDamage: (volume: string) => void;
 }
 
 /** Visits the changes in the order of the volumes. Returns whether the volumes could be listed. */
@@ -30,12 +32,16 @@ export async function readLoggedChanges(engine: Engine, request: LogReading): Pr
 }
 
 /** Always reads the newest log, because the snapshot may be that of a server that has started without it. */
-async function readFolder(logs: OpenFolder, { snapshotZxid, visit, signal }: LogReading): Promise<void> {
+async function readFolder(logs: OpenFolder, { snapshotZxid, visit, onDamage, signal }: LogReading): Promise<void> {
   const beforeNewest = (logs.newestLog ?? 1n) - 1n;
   const after = snapshotZxid < beforeNewest ? snapshotZxid : beforeNewest;
-  for await (const { transactions } of readTransactionLogs(sourceOf({ data: undefined, datalog: logs }), after)) {
+  for await (const event of readLogFiles(sourceOf({ data: undefined, datalog: logs }), after + 1n)) {
     signal.throwIfAborted();
-    for (const transaction of transactions)
+    if ('end' in event) {
+      if (event.end.kind === 'damaged') onDamage(logs.volume);
+      continue;
+    }
+    for (const transaction of event.transactions.filter(({ zxid }) => zxid > after))
       for (const change of changesOf(transaction)) visit(change, logs.volume, transaction.timeMs);
   }
 }

@@ -94,7 +94,10 @@ export interface Facts {
   /** Set if the unused volumes were searched, because the data is new or a client misses some. */
   readonly earlierData?: EarlierDataFacts;
   readonly claims?: ReadonlyMap<ClientProblem, Claim>;
-  /** The znodes that only the replaced logs have, by the volume of those logs. Undefined if they were not compared. */
+  /**
+   * The znodes that only the replaced logs have, by the volume of those logs. Undefined if they were not compared.
+   * A volume with a damaged log is listed even without znodes, because the damage may hide some.
+   */
   readonly lostZnodes?: ReadonlyMap<string, readonly string[]>;
   readonly tree?: TreeFacts;
   /** Servers that follow the leader without being members. Their count may be 0. */

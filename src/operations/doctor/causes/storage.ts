@@ -49,13 +49,15 @@ export function reportReplacedLogs(server: ServerFacts, facts: Facts): Finding |
   const { lostZnodes } = facts;
   const volumes = lost.volumes.filter((volume) => lostZnodes?.has(volume) ?? true);
   if (volumes.length === 0) return undefined;
-  const missing = lostZnodes
-    ? `so these znodes are missing or outdated: ${formatPaths([...lostZnodes.values()].flat())}`
+  const paths = [...(lostZnodes?.values() ?? [])].flat();
+  const isCompared = paths.length > 0;
+  const missing = isCompared
+    ? `so these znodes are missing or outdated: ${formatPaths(paths)}`
     : 'and zkd could not check which writes are missing';
   const location = `the unused ${pluralize(volumes.length, 'volume')} ${formatList(volumes.map(formatVolume))}`;
   const finding = fail(
     `${storage.logs.mountPoint} was replaced by a new anonymous volume, ${missing}. The old transaction logs are on ${location}`,
-    ...suggestRecovery({ ...lost, volumes }, lostZnodes !== undefined),
+    ...suggestRecovery({ ...lost, volumes }, isCompared),
     suggestNamedVolume(server, lost.affected.length > 1 ? 'NAME' : labelOf(server)),
   );
   return ranked(finding, { explains: ['copies', 'lost-data'], movesData: true });

@@ -43,21 +43,30 @@ export async function findLostZnodes(
       writes.set(path, { volume, timeMs, clue: findClueIn(path, change.data, clues) });
     }
   };
+  const damaged: string[] = [];
+  const onDamage = (volume: string): void => {
+    if (volume !== current) damaged.push(volume);
+  };
   const volumes = [lost.volumes, current ?? []].flat();
-  const request = { ...live, container: labelOf(lost.first), volumes, snapshotZxid: findContinuedZxid(lost), visit };
+  const snapshotZxid = findContinuedZxid(lost);
+  const request = { ...live, container: labelOf(lost.first), volumes, snapshotZxid, visit, onDamage };
   const isRead = await live.queryEngine((engine) =>
     readLoggedChanges(engine, request).catch(ignoreError('Only a preview of the restore is suggested')),
   );
-  return isRead ? live.withSession((session) => selectLost(writes, session)) : undefined;
+  return isRead ? live.withSession((session) => selectLost(writes, damaged, session)) : undefined;
 }
 
-async function selectLost(writes: ReadonlyMap<string, Write>, session: ZooKeeperSession): Promise<Facts['lostZnodes']> {
+async function selectLost(
+  writes: ReadonlyMap<string, Write>,
+  damaged: readonly string[],
+  session: ZooKeeperSession,
+): Promise<Facts['lostZnodes']> {
   const pool = new WorkPool(CONCURRENT_READS);
   const results = await Promise.all(
     Array.from(writes, ([path, write]) => pool.run(() => isLost(path, write, session))),
   );
   const lost = [...writes].filter((_, index) => results[index]);
-  const volumes = new Set(lost.map(([, { volume }]) => volume));
+  const volumes = new Set([...lost.map(([, { volume }]) => volume), ...damaged]);
   const pathsOn = (volume: string): string[] => lost.flatMap(([path, write]) => (write.volume === volume ? path : []));
   return new Map([...volumes].map((volume) => [volume, pathsOn(volume)]));
 }

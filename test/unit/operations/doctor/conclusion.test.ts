@@ -474,6 +474,10 @@ describe('containers that have left their logs on anonymous volumes', () => {
     expect(reportOn([server, server, server]).conclusion.nextSteps[0]).toMatch(/--from-volume a --dry-run$/);
   });
 
+  it('get only a preview if damage may hide their znodes', () => {
+    expect(stepsFor(withOrphans('a', 'b', 'c'), new Map([['a', []]]))[0]).toMatch(/--from-volume a --dry-run$/);
+  });
+
   it('are moved to named volumes one at a time, and keep no anonymous volume', () => {
     expect(stepsFor(withOrphans('a', 'b', 'c'))).toEqual([
       expect.stringContaining('stop it first'),
