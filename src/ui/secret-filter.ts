@@ -43,6 +43,7 @@ type HarmlessMember =
   | 'watchTree'
   | 'countBelow'
   | 'cancelWrites'
+  | 'leaveServer'
   | 'close';
 
 const originals = new WeakMap<ZooKeeperSession, ZooKeeperSession>();

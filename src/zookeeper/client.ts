@@ -139,6 +139,8 @@ export interface Client {
   restore(watches: Watches): void;
   /** Closes the connection but keeps the session. Safe to repeat. */
   drop(): void;
+  /** Closes the connection, and reports it as lost. A client that would end its session by that omits the method. */
+  handleLoss?(): void;
   /**
    * Ends the session. With `needsConfirmation`, it waits briefly for the server's reply, and returns false if that is
    * missing. A client that never gets such a reply returns true.

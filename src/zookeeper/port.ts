@@ -202,6 +202,11 @@ export interface ZooKeeperSession {
    */
   cancelWrites(): void;
   /**
+   * Gives up the current connection, and resumes the session on a server that responds. Does nothing if the session
+   * would not survive that, as with ClickHouse Keeper and the npm client.
+   */
+  leaveServer(): void;
+  /**
    * Waits up to 2 s for pending requests, and then ends the session. See `superviseRelease` for a session with
    * ephemeral nodes. Safe to repeat; never rejects.
    */

@@ -36,6 +36,7 @@ export type FakeMethod = Exclude<
   | 'chroot'
   | 'close'
   | 'cancelWrites'
+  | 'leaveServer'
   | 'acceptsRequestSize'
   | 'hasCredentials'
   | 'hasFailedToRelease'
@@ -398,6 +399,10 @@ class FakeSession implements port.ZooKeeperSession {
   cancelWrites(): void {
     this.#cancellationCount += 1;
     this.#wake();
+  }
+
+  leaveServer(): void {
+    // There is no other server, and the test decides when this one responds.
   }
 
   async acceptsRequestSize(bytes: number): Promise<boolean> {

@@ -34,7 +34,7 @@ export function borrowSession(lender: Lender): ZooKeeperSession {
 const LEASE_HANDLER: ProxyHandler<Lease> = {
   get(lease, name: keyof ZooKeeperSession) {
     if (name === 'close') return () => lease.close();
-    if (name === 'cancelWrites') return () => lease.session.cancelWrites();
+    if (name === 'cancelWrites' || name === 'leaveServer') return () => lease.session[name]();
     if (name === 'state' && lease.isClosed) return 'closed';
     const member = lease.session[name];
     return typeof member === 'function' ? (...args: unknown[]) => lease.request(name, args) : member;

@@ -158,6 +158,10 @@ export class SessionConnection {
     if (!isKnown) this.#credentials.push({ scheme, credential });
   }
 
+  leaveServer(): void {
+    if (this.#state === 'connected' && !this.isKeeper) this.#client.handleLoss?.();
+  }
+
   /** Ends the session. Safe to repeat. */
   async close(): Promise<void> {
     if (this.#endReason !== undefined) return;

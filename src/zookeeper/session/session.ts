@@ -200,6 +200,10 @@ export class Session implements ZooKeeperSession {
     this.#requests.cancelWrites();
   }
 
+  leaveServer(): void {
+    this.#connection.leaveServer();
+  }
+
   close({ isUrgent = false }: CloseOptions = {}): Promise<void> {
     this.#closing ??= isUrgent ? this.#connection.close() : this.#close();
     return this.#closing;

@@ -141,26 +141,45 @@ describe('when the member that the holder is connected to', () => {
     expect(resultOf(await holder).exitCode).toBe(8);
   });
 
-  it('is killed, another member takes over and the command keeps running', async () => {
-    await succeed(['cluster', 'wait', cluster.name, '--for', 'ready', '--timeout', '60s']);
+  /** Starts a holder on one of these members, and checks that its command outlives a fault of that member. */
+  async function expectSurvival(members: readonly Member[], fault: string, repair: string): Promise<void> {
     const log = await makeTermLog(ensembles);
+    const path = `/moved-${fault}`;
     const sessionMs = 10_000;
-    const holder = start('/moved', log.beat('old'), { sessionMs });
+    const env = { ZKD_CONNECT: members.map(({ address }) => address).join() };
+    const flags = ['--session-timeout', `${sessionMs}ms`, '--grace', '2s'];
+    const holder = startZkd(['lock', 'run', path, ...flags, '--', 'bash', '-c', log.beat('old')], { env });
     await log.begins('old');
     const { lock } = await succeed<{
       readonly lock: { readonly holders: readonly { readonly owner: { readonly member: number } }[] };
-    }>(['lock', 'inspect', '/moved'], connectOptions);
-    const member = cluster.members.find(({ id }) => id === lock.holders[0]?.owner.member) as Member;
-    await docker('kill', member.container);
-    const killedAt = Date.now();
-    // The command could not run this long unless the other members confirmed the session.
-    await expect
-      .poll(async () => (await log.terms())[0]?.lastMs, { timeout: 30_000, interval: 100 })
-      .toBeGreaterThan(killedAt + sessionMs);
-    await log.release();
-    const { exitCode, stderr } = resultOf(await holder);
-    expect(exitCode, stderr).toBe(0);
-    await docker('start', member.container);
+    }>(['lock', 'inspect', path], connectOptions);
+    const member = members.find(({ id }) => id === lock.holders[0]?.owner.member) as Member;
+    await docker(fault, member.container);
+    const failedAt = Date.now();
+    try {
+      // The command could not run this long unless the other members confirmed the session.
+      await expect
+        .poll(async () => (await log.terms())[0]?.lastMs, { timeout: 30_000, interval: 100 })
+        .toBeGreaterThan(failedAt + sessionMs);
+      await log.release();
+      const { exitCode, stderr } = resultOf(await holder);
+      expect(exitCode, stderr).toBe(0);
+    } finally {
+      await docker(repair, member.container);
+    }
+  }
+
+  it('is paused, the holder moves to another member before its deadline', async () => {
+    await succeed(['cluster', 'wait', cluster.name, '--for', 'ready', '--timeout', '60s']);
+    const { leader } = await rolesNow();
+    // Replacing a paused leader would take most of this short session.
+    const followers = cluster.members.filter(({ id }) => id !== leader.id);
+    await expectSurvival(followers, 'pause', 'unpause');
+  });
+
+  it('is killed, another member takes over and the command keeps running', async () => {
+    await succeed(['cluster', 'wait', cluster.name, '--for', 'ready', '--timeout', '60s']);
+    await expectSurvival(cluster.members, 'kill', 'start');
   });
 
   // The short form is in test/commands/lock/run.test.ts.

@@ -113,6 +113,13 @@ describe('a session on Keeper', () => {
     await expect.poll(() => session.state).toBe('expired');
   });
 
+  it('does not leave its server, because it could not be resumed', async () => {
+    const session = await open();
+    session.leaveServer();
+    expect(await session.exists('/')).not.toBeNull();
+    expect(session.state).toBe('connected');
+  });
+
   it('survives the attempt to create a znode with a time to live', async () => {
     const session = await open();
     const creation = session.create('/brief', EMPTY, { mode: 'ttl', ttlMs: 60_000 });

@@ -36,6 +36,8 @@ export interface HoldRules extends DeadlineRules, SessionTiming {
   readonly renewMs: number;
   /** zkd warns when the last proof reaches this age. That always happens before the grace period starts. */
   readonly suspendAfterMs: number;
+  /** The holder leaves a server that has confirmed no proof for this long. */
+  readonly leaveAfterMs: number;
 }
 
 const SAFETY_MARGIN_MS = 500;
@@ -75,13 +77,13 @@ function buildRules(timing: SessionTiming, requestedGraceMs: number): HoldRules 
   const { maxGraceMs, ...limits } = computeLimits(timing);
   const { proofIntervalMs, validMs } = limits;
   const graceMs = Math.max(0, Math.min(requestedGraceMs, maxGraceMs));
+  const twoMissedProofsMs = 2 * proofIntervalMs + RESPONSE_ALLOWANCE_MS;
   // Warn when two proofs are missing. A short session warns sooner: halfway between the time when the next proof is due
   // and the start of the grace period.
-  const suspendAfterMs = Math.min(
-    2 * proofIntervalMs + RESPONSE_ALLOWANCE_MS,
-    (proofIntervalMs + validMs - graceMs) / 2,
-  );
-  return { ...timing, ...limits, suspendAfterMs, graceMs };
+  const suspendAfterMs = Math.min(twoMissedProofsMs, (proofIntervalMs + validMs - graceMs) / 2);
+  // Another server gets the second half of the time until the grace period.
+  const leaveAfterMs = Math.max(twoMissedProofsMs, (validMs - graceMs) / 2);
+  return { ...timing, ...limits, suspendAfterMs, leaveAfterMs, graceMs };
 }
 
 /**

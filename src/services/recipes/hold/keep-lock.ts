@@ -97,6 +97,8 @@ class LockKeeper implements HeldLock {
   #isSuspended = false;
   /** When the last proof was requested. */
   #proofSentAt: Timestamp;
+  /** When the response to a proof last arrived. */
+  #confirmedAt = currentTimestamp();
   /** When this process last resumed after it had been paused, for example by SIGSTOP. */
   #resumedAt: Timestamp | undefined;
   #timers: NodeJS.Timeout[] = [];
@@ -182,6 +184,7 @@ class LockKeeper implements HeldLock {
     this.#proofSentAt = now;
     try {
       const proof = await sendProof(this.session, this.node);
+      this.#confirmedAt = currentTimestamp();
       this.#checkReconnect();
       if (this.#isStopped || proof.monotonicMs <= this.proof.monotonicMs) return;
       // While this process was paused, the leader received no heartbeats. If the connected follower is partitioned now,
@@ -198,11 +201,23 @@ class LockKeeper implements HeldLock {
   }
 
   #checkProofAge(): void {
-    if (!this.isHeld() || this.#isSuspended) return;
+    if (!this.isHeld()) return;
+    if (this.#isServerSilent()) this.session.leaveServer();
+    if (this.#isSuspended) return;
     const proofAgeMs = elapsedMs(this.proof, currentTimestamp());
     if (proofAgeMs < this.rules.suspendAfterMs) return;
     this.#isSuspended = true;
     this.events.onSuspend?.();
+  }
+
+  /**
+   * Returns whether the connected server has stopped confirming proofs. A server that confirms them late is only slow.
+   * The session itself would wait for two thirds of its timeout, which is about when the grace period starts.
+   */
+  #isServerSilent(): boolean {
+    const now = currentTimestamp();
+    const { connectedAt, leaveAfterMs } = this.rules;
+    return [this.#confirmedAt, connectedAt].every((time) => elapsedMs(time, now) >= leaveAfterMs);
   }
 
   /** Watches the contender's own node, because other clients may delete it or write a revoke request to it. */

@@ -70,6 +70,33 @@ describe('a holder', () => {
     expect(held.isHeld()).toBe(false);
   });
 
+  it('leaves a silent server halfway to the grace period', async () => {
+    const leave = vi.spyOn(session, 'leaveServer');
+    const held = await start();
+    await advanceTime(10_000);
+    vi.spyOn(session, 'create').mockReturnValue(new Promise(() => undefined));
+    await advanceTime(2900);
+    expect(leave).not.toHaveBeenCalled();
+    await advanceTime(200);
+    expect(leave).toHaveBeenCalled();
+    expect(held.isHeld()).toBe(true);
+  });
+
+  it('stays with a server that confirms every proof late', async () => {
+    const leave = vi.spyOn(session, 'leaveServer');
+    const create = session.create.bind(session);
+    const held = await start();
+    let delayMs = 0;
+    vi.spyOn(session, 'create').mockImplementation(async (...args) => {
+      delayMs = Math.min(delayMs + 1000, RULES.leaveAfterMs + 1000);
+      await new Promise((resolve) => setTimeout(resolve, delayMs));
+      return create(...args);
+    });
+    await advanceTime(20_000);
+    expect(leave).not.toHaveBeenCalled();
+    expect(held.isHeld()).toBe(true);
+  });
+
   it('does not regain a lock that it has given up', async () => {
     const held = await start();
     server.disconnect(session);
