@@ -14,6 +14,7 @@ import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { ZKD } from '../support/machines/machine.js';
 import { Shell, type ShellName } from '../support/shell.js';
 import { docker, useEnsembles } from '../support/scenario.js';
+import { removeVolumes } from '../support/volumes.js';
 import { resultOf, startZkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -49,7 +50,7 @@ beforeAll(async () => {
       `${key}=${value}`,
     ]);
     const volume = await docker('volume', 'create', ...all);
-    ensembles.defer(() => docker('volume', 'rm', volume));
+    ensembles.defer(() => removeVolumes(volume));
   }
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));

@@ -11,6 +11,7 @@ import { defineServers, type Layout } from '../support/machines/compose-project.
 import { COMPOSE } from '../support/machines/machine.js';
 import { isSoak } from '../support/run/long-forms.js';
 import { docker, useEnsembles } from '../support/scenario.js';
+import { removeVolumes } from '../support/volumes.js';
 import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -43,7 +44,7 @@ it.each(LAYOUTS)('the fixes for the %s layout keep the data', async (layout) => 
   };
   onTestFinished(async () => {
     await compose('down', '--volumes', '--timeout', '0');
-    await docker('volume', 'rm', '--force', ...anonymous, ...Object.keys(volumes));
+    await removeVolumes(...anonymous, ...Object.keys(volumes));
     await rm(folder, { recursive: true });
   });
   await save();

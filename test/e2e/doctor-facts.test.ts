@@ -8,6 +8,7 @@ import type { Conclusion } from '../../src/operations/doctor/index.js';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { freePort } from '../support/free-port.js';
 import { docker, IMAGE, run, succeed, useEnsembles } from '../support/scenario.js';
+import { removeVolumes } from '../support/volumes.js';
 import { readDoctorFindings, runPlainServers } from '../support/scenarios/plain-servers.js';
 
 const ensembles = useEnsembles();
@@ -34,7 +35,7 @@ it('names the volume on which a recreated container has left its logs, and bring
   const oldLogs = /\/datalog=(\S+)/.exec(mounts)?.[1] ?? '';
   ensembles.defer(async () => {
     await docker('rm', '--force', '--volumes', name);
-    await docker('volume', 'rm', ...volumes);
+    await removeVolumes(...volumes);
   });
   await succeed(['znode', 'create', '/app', 'kept', '--connect', connect]);
   expect(await conclude(connect)).toMatchObject({
@@ -60,7 +61,7 @@ it('raises no alarm if the members are recreated one at a time', async () => {
   await docker('network', 'create', network);
   ensembles.defer(async () => {
     await docker('rm', '--force', ...names);
-    await docker('volume', 'rm', ...new Set(volumes));
+    await removeVolumes(...new Set(volumes));
     await docker('network', 'rm', network);
   });
   const start = async (index: number): Promise<void> => {

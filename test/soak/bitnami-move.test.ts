@@ -5,6 +5,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { freePort } from '../support/free-port.js';
 import { BITNAMI_LOG_PATH, BITNAMI_VOLUME_PATH, buildBitnamiModel } from '../support/machines/bitnami.js';
 import { docker, IMAGE, succeed, useEnsembles } from '../support/scenario.js';
+import { removeVolumes } from '../support/volumes.js';
 import { readManual } from '../support/scenarios/manual-section.js';
 import { followSteps, readSteps } from '../support/scenarios/manual-steps.js';
 import { zkd } from '../support/zkd.js';
@@ -29,7 +30,7 @@ async function startOldServer(
   const address = `127.0.0.1:${await freePort()}`;
   const mounts = Object.entries(volumes).map(([volume, path]) => `--volume=${volume}:${path}`);
   const env = [...LOGIN_VARIABLES, ...variables].map((variable) => `--env=${variable}`);
-  ensembles.defer(() => docker('volume', 'rm', ...Object.keys(volumes)));
+  ensembles.defer(() => removeVolumes(...Object.keys(volumes)));
   ensembles.defer(() => docker('rm', '--force', container));
   await docker('run', '--detach', '--name', container, '--publish', `${address}:2181`, ...mounts, ...env, image);
   await succeed(['cluster', 'wait', '--connect', address, '--timeout', '100s']);

@@ -3,6 +3,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { IMAGE_3_8 } from '../support/images.js';
 import { readDoctorFindings, runPlainServers } from '../support/scenarios/plain-servers.js';
 import { docker, IMAGE, succeed, up, useEnsembles, type StatusDocument } from '../support/scenario.js';
+import { removeVolumes } from '../support/volumes.js';
 import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -22,7 +23,7 @@ async function keepCopy(name: string, id: number, image: string): Promise<() => 
   const copy = `${name}-lost-${id}`;
   const mounts: string[] = [];
   for (const kind of ['conf', 'data', 'datalog']) {
-    ensembles.defer(() => docker('volume', 'rm', `${copy}-${kind}`));
+    ensembles.defer(() => removeVolumes(`${copy}-${kind}`));
     const volumes = ['--volume', `${member}-${kind}:/from:ro`, '--volume', `${copy}-${kind}:/to`];
     const asRoot = ['--rm', '--network', 'none', '--user', '0'];
     await docker('run', ...asRoot, '--entrypoint', 'cp', ...volumes, image, '-a', '/from/.', '/to/');

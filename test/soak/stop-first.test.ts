@@ -2,6 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { useBalancedServices } from '../support/scenarios/balanced-services.js';
 import { docker, succeed } from '../support/scenario.js';
+import { removeVolumes } from '../support/volumes.js';
 import { followZkd, zkd } from '../support/zkd.js';
 
 const BASE = 'zkd/haproxy:2.6';
@@ -37,7 +38,7 @@ it('two containers never run on one volume, even if the new one fails or zkd is 
     docker('ps', '--all', '--filter', `label=zkd.service=${service}`, '--format', format);
   onTestFinished(async () => {
     for (const id of (await list('{{.ID}}')).split('\n').filter(Boolean)) await docker('rm', '--force', id);
-    await docker('volume', 'rm', '--force', service);
+    await removeVolumes(service);
     await docker('rmi', '--force', ...versions.map(imageOf));
   });
   const expectServing = async (version: string): Promise<void> => {

@@ -14,6 +14,7 @@ import {
   useEnsembles,
   ensembleResources,
 } from '../../support/scenario.js';
+import { removeVolumes } from '../../support/volumes.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -111,7 +112,7 @@ describe('a name that is in use', () => {
     const name = ensembles.name();
     const volume = `zkd-${name}-2-data`;
     await docker('volume', 'create', volume);
-    ensembles.defer(() => docker('volume', 'rm', volume));
+    ensembles.defer(() => removeVolumes(volume));
     const messageParts = [`Volume "${volume}" exists and does not belong to ensemble "${name}"`];
     const args = ['cluster', 'up', name, '--client-port', 'auto', '--image', IMAGE];
     const failure = await expectFailure(args, { exitCode: 4, code: 'conflict', messageParts });

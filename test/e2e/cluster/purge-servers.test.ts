@@ -5,6 +5,7 @@ import type { ServerPurgeResult } from '../../../src/operations/disk/index.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { freePort } from '../../support/free-port.js';
 import { docker, IMAGE, succeed, useEnsembles } from '../../support/scenario.js';
+import { removeVolumes } from '../../support/volumes.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -18,7 +19,7 @@ async function startServer(name: string): Promise<string> {
   await docker('volume', 'create', '--opt=type=tmpfs', '--opt=device=tmpfs', '--opt=o=size=8m', name);
   ensembles.defer(async () => {
     await docker('rm', '--force', '--volumes', name, holder);
-    await docker('volume', 'rm', name);
+    await removeVolumes(name);
   });
   const options = ['--detach', `--volume=${name}:/datalog`];
   // A tmpfs loses its files when no container has it mounted.

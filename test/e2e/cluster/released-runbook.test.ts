@@ -16,6 +16,7 @@ import { imageReplacements, readSample, recreateEnsemble } from '../../released/
 import { freePort } from '../../support/free-port.js';
 import { isSoak, itInSoak } from '../../support/run/long-forms.js';
 import { docker, useEnsembles } from '../../support/scenario.js';
+import { removeVolumes } from '../../support/volumes.js';
 import { Operator, REPEATED_RUNBOOK } from '../../support/scenarios/outage.js';
 
 const ensembles = useEnsembles();
@@ -41,7 +42,7 @@ async function recreateOutage(release: Release, runbook: RunbookName) {
   }
   ensembles.defer(async () => {
     await docker('rm', '--force', '--volumes', ...containers);
-    await docker('volume', 'rm', ...volumes);
+    await removeVolumes(...volumes);
     await docker('network', 'rm', name);
   });
   const image = await imageReplacements(ensembles.engine);

@@ -8,6 +8,7 @@ import { removeContainers } from '../../support/app-containers.js';
 import { httpServerImage } from '../../support/http-server.js';
 import { ZKD } from '../../support/machines/machine.js';
 import { docker, expectNothingLeft, IMAGE, useEnsembles } from '../../support/scenario.js';
+import { removeVolumes } from '../../support/volumes.js';
 import { HAPROXY } from '../../support/scenarios/balanced-services.js';
 
 const ensembles = useEnsembles();
@@ -88,7 +89,7 @@ describe('a job with a service', () => {
       `zkd lb up ${service} --name ${service}-lb --image ${HAPROXY}`,
     ].join('\n');
     const volumes: string[] = [];
-    ensembles.defer(() => removeContainers(service).then(() => docker('volume', 'rm', '--force', ...volumes)));
+    ensembles.defer(() => removeContainers(service).then(() => removeVolumes(...volumes)));
     for (const round of ['first job', 'second job']) {
       await runStep(`zkd cluster run -- sh -ec '${script}'`);
       expect(await listContainers('{{.State}}'), round).toBe('exited\nexited');

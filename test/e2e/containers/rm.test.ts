@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { removeContainers } from '../../support/app-containers.js';
 import { docker, succeed, useEnsembles } from '../../support/scenario.js';
+import { removeVolumes } from '../../support/volumes.js';
 import { HAPROXY } from '../../support/scenarios/balanced-services.js';
 import { startZkd, zkd } from '../../support/zkd.js';
 
@@ -15,7 +16,7 @@ it('containers rm sends the stop signal to all containers of a killed rollout, a
   const options = { env: { ZKD_CLUSTER: cluster.name } };
   ensembles.defer(async () => {
     await removeContainers(service);
-    await docker('volume', 'rm', '--force', service);
+    await removeVolumes(service);
   });
   const mount = ['--user', '0', '--volume', `${service}:/out`];
   const run = ['containers', 'run', '--service', service, '--port', '80', '--replicas', '2', ...mount, HAPROXY];

@@ -23,6 +23,7 @@ import {
   useEnsembles,
   type Cluster,
 } from '../../support/scenario.js';
+import { removeVolumes } from '../../support/volumes.js';
 import { resultOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -36,7 +37,7 @@ beforeAll(async () => {
   ensembles.defer(async () => {
     await removeContainers(`${cluster.name}-`);
     const volumes = await docker('volume', 'ls', '--quiet', '--filter', `name=^${cluster.name}-`);
-    if (volumes !== '') await docker('volume', 'rm', ...volumes.split('\n'));
+    if (volumes !== '') await removeVolumes(...volumes.split('\n'));
   });
 });
 

@@ -7,7 +7,7 @@ import { expect, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import type { Report } from '../../../src/operations/doctor/index.js';
 import { COMPOSE, ZKD } from '../machines/machine.js';
-import { docker } from '../scenario.js';
+import { removeVolumes } from '../volumes.js';
 import { zkd } from '../zkd.js';
 
 interface ComposeFile {
@@ -38,9 +38,7 @@ export class ComposeUser {
     const user = new ComposeUser(name, file, join(folder, 'compose.yaml'));
     onTestFinished(async () => {
       await user.compose('down --timeout 0');
-      // The doctor of another test may be reading them.
-      const remove = () => docker('volume', 'rm', '--force', ...user.#volumes);
-      await expect.poll(remove, { timeout: 60_000, interval: 1000 }).toBeDefined();
+      await removeVolumes(...user.#volumes);
       await rm(folder, { recursive: true });
     }, 180_000);
     await user.up();

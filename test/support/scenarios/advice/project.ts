@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../free-port.js';
 import { docker, IMAGE } from '../../scenario.js';
+import { removeVolumes } from '../../volumes.js';
 import type { Server } from '../ledger/servers.js';
 
 export interface Service extends Server {
@@ -107,7 +108,7 @@ export class Project {
     const containers = splitWords(await docker('ps', '--all', ...filter));
     if (containers.length > 0) await docker('rm', '--force', '--volumes', ...containers);
     const volumes = [...this.#volumes, ...splitWords(await docker('volume', 'ls', ...filter))];
-    if (volumes.length > 0) await docker('volume', 'rm', '--force', ...volumes);
+    await removeVolumes(...volumes);
     await docker('network', 'rm', ...splitWords(await docker('network', 'ls', ...filter)));
     await rm(this.folder, { recursive: true });
   }
