@@ -100,12 +100,17 @@ function findFailure(scene: Scene): Reason | undefined {
 
 /** A server logs a stall when it is over, which may be long after the others have given up on it. */
 export function findStall({ timeMs, members }: Scene): Reason | undefined {
-  const [longest] = members
+  const stalls = members
     .flatMap(({ name, faults }) => faults.map((fault) => ({ ...fault, name })))
     .filter((fault) => fault.timeMs - fault.durationMs < timeMs && timeMs <= fault.timeMs + SAME_EVENT_MS)
     .filter(({ durationMs }) => durationMs > 0)
     .sort((a, b) => b.durationMs - a.durationMs);
-  return longest && { kind: longest.kind, cause: `${longest.name} logged that ${longest.cause}`, fix: longest.fix };
+  const [longest] = stalls;
+  if (!longest) return undefined;
+  // The duration of an fsync includes any pause during it, which is no fault of the disk.
+  const pause = stalls.find(({ name, kind }) => name === longest.name && kind === 'jvm-pause');
+  const { name, kind, cause, fix } = pause && pause.durationMs > longest.durationMs / 2 ? pause : longest;
+  return { kind, cause: `${name} logged that ${cause}`, fix };
 }
 
 function findCrash(scene: Scene): Reason | undefined {
