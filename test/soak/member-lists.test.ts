@@ -47,6 +47,8 @@ describe('the member lists of hosts', { tags: ['sshd', 'root'] }, () => {
     expect(conclusion.nextSteps.join()).toContain(fix);
     for (const command of ['status', 'wait']) await succeed(['cluster', command, ...target]);
 
+    // A rescue does not accept an empty tree as its source.
+    await succeed(['znode', 'create', '/app', '--connect', site.connect]);
     const operator = new Operator(['--connect', site.connect, '--exec-via', site.execVia]);
     await operator.zkd(['backup', 'night.tar.gz', '--no-verify']);
     for (const recovery of [
