@@ -23,6 +23,7 @@ export function requestSession(
   signal: AbortSignal,
   timeoutMs?: number,
 ): Promise<Outcome> {
+  if (signal.aborted) return Promise.resolve(undefined);
   return new Promise((resolve) => {
     const handshake = new Handshake(address, options, (outcome) => {
       cancelTimeout?.();

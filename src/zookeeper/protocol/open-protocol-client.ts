@@ -81,10 +81,9 @@ function connectTo(
   const supportCheckFor = (signal: AbortSignal): SupportCheck => createSupportCheck(address, options.tls, signal);
   if (!options.isProbe) return requestSession(address, { ...options, supportCheckFor }, abortSignal, timeoutMs);
   const supports = supportCheckFor(abortSignal);
-  return supports('readGroup').then(() => {
-    if (abortSignal.aborted) return undefined;
-    return requestSession(address, { ...options, supportCheckFor: () => supports }, abortSignal, timeoutMs);
-  });
+  return supports('readGroup').then(() =>
+    requestSession(address, { ...options, supportCheckFor: () => supports }, abortSignal, timeoutMs),
+  );
 }
 
 /** Rotates the addresses, so that not all clients use the first one. */

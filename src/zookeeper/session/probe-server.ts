@@ -50,9 +50,10 @@ export interface ProbeOptions {
 
 /** Probes a server for at most `timeoutMs`. Never rejects. After an abort the result is `silent`. */
 export async function probeServer(server: SocketAddress, options: ProbeOptions): Promise<ServerDiagnosis> {
+  if (options.signal?.aborted) return NOT_REACHED.diagnosis;
   const halfTimeout = { ...options, timeoutMs: options.timeoutMs / 2 + setupMsOf(server) };
   const first = await sendSrvr(server, halfTimeout);
-  if (first.isConclusive) return first.diagnosis;
+  if (first.isConclusive || options.signal?.aborted) return first.diagnosis;
   if (options.tls) {
     const plain = await sendSrvr(server, { ...halfTimeout, tls: undefined });
     return plain.diagnosis.serves === 'yes'
@@ -70,6 +71,7 @@ const notServing = (problem: ServerProblem, description: string): ProbeResponse 
   isConclusive: true,
   diagnosis: { problem, description, serves: 'no' },
 });
+const NOT_REACHED = notServing('silent', 'does not respond');
 const CLOSES_CONNECTION: ProbeResponse = {
   isConclusive: false,
   diagnosis: {
@@ -112,7 +114,7 @@ function sendSrvr(server: SocketAddress, { timeoutMs, tls, flagPrefix, signal }:
     const onTimeout = (): void => {
       if (chunks.length > 0) finish(evaluate());
       else if (server.tunnel) finish(NO_RESPONSE_IN_TUNNEL);
-      else finish(isConnected ? NO_RESPONSE : notServing('silent', 'does not respond'));
+      else finish(isConnected ? NO_RESPONSE : NOT_REACHED);
     };
     const cancelTimeout = setLoopAwareTimeout(timeoutMs, onTimeout);
     // Send line breaks, because servers of line-based protocols such as HTTP respond only after the end of a line.

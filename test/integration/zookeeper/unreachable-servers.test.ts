@@ -8,6 +8,8 @@ import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openSession, type ServerAddress } from '../../../src/zookeeper/index.js';
+import { openProtocolClient } from '../../../src/zookeeper/protocol/open-protocol-client.js';
+import { probeServer } from '../../../src/zookeeper/session/probe-server.js';
 import { makeCertificates } from '../../support/certificates.js';
 import { failureOf } from '../../support/failure-of.js';
 
@@ -136,5 +138,30 @@ describe.concurrent('opening a session without a usable server', () => {
     const opening = openSession({ servers: [await listen(createServer())], timeoutMs: 60_000, signal: given.signal });
     setTimeout(() => given.abort(reason), 100);
     await expect(opening).rejects.toBe(reason);
+  });
+
+  /** Starts a silent server that aborts the signal at the first request. A later connection would delay zkd's exit. */
+  const abortAtRequest = async () => {
+    const controller = new AbortController();
+    const connections: Socket[] = [];
+    const server = createServer((socket) => {
+      connections.push(socket);
+      socket.once('data', () => controller.abort());
+    });
+    return { address: await listen(server), signal: controller.signal, connections };
+  };
+
+  it('tries no further server after the resumption of a session is aborted', async () => {
+    const { address, signal, connections } = await abortAtRequest();
+    const resumeToken = { id: '1', password: Buffer.alloc(16), server: undefined, zxid: 0n };
+    expect(await openProtocolClient([address, address], { resumeToken }, signal)).toBeUndefined();
+    expect(connections).toHaveLength(1);
+  });
+
+  it('opens no further connection after a probe is aborted', async () => {
+    const { address, signal, connections } = await abortAtRequest();
+    const { problem } = await probeServer(address, { timeoutMs: TIMEOUT_MS, signal });
+    expect(problem).toBe('silent');
+    expect(connections).toHaveLength(1);
   });
 });
