@@ -135,7 +135,7 @@ Warning: "${logLine('lost')}; exit 4" exited with code 4
     await started;
     world.watchdog.end();
     const { stderr } = await running;
-    expect(stderr).toContain('the leadership was lost because no quorum responded in time\n');
+    expect(stderr).toContain('the leadership was lost because the session was not confirmed in time\n');
     expect(stderr).toContain(`Try:   zkd leader inspect ${PATH} --connect ${world.connect}\n`);
   });
 

@@ -289,7 +289,7 @@ describe('a lock that is lost', () => {
   it.each([
     ['removed', 'another client removed its znode', () => world.znodes.remove(PATH)],
     ['expired', 'the session expired', () => world.znodes.expire(ownSession())],
-    ['unproven', 'no quorum responded in time', () => world.watchdog.end()],
+    ['unproven', 'the session was not confirmed in time', () => world.watchdog.end()],
     ['unguarded', 'the watchdog process that guards the command exited', () => world.watchdog.die()],
   ])('for the reason %s stops the command, and causes exit code 8', async (reason, cause, lose) => {
     const started = world.watchdog.waitForMessage('started');

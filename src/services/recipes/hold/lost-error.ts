@@ -7,7 +7,7 @@ import type { RunOutcome } from './run-holding.js';
 
 /** The texts that explain why a lock or leadership was lost. */
 export const LOSS_CAUSES: Readonly<Record<NonNullable<RunOutcome['loss']>, string>> = {
-  unproven: 'no quorum responded in time',
+  unproven: 'the session was not confirmed in time',
   expired: 'the session expired',
   removed: 'another client removed its znode',
   unguarded: 'the watchdog process that guards the command exited',
