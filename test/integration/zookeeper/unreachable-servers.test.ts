@@ -148,7 +148,8 @@ describe.concurrent('opening a session without a usable server', () => {
       connections.push(socket);
       socket.once('data', () => controller.abort());
     });
-    return { address: await listen(server), signal: controller.signal, connections };
+    const address = { ...(await listen(server)), name: 'localhost' };
+    return { address, signal: controller.signal, connections };
   };
 
   it('tries no further server after the resumption of a session is aborted', async () => {
