@@ -3,6 +3,7 @@ import { mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { pause } from '../../src/runtime/async/pause.js';
 import { formatServer } from '../../src/zookeeper/index.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { useQuickTime } from '../support/run/quick-time.js';
@@ -13,6 +14,7 @@ useQuickTime();
 
 const SERVER = { command: ['zkServer.sh', 'start-foreground'], env: { ZOOCFGDIR: '/conf' } };
 const CONFIG = 'dataDir=/data\nclientPort=2181';
+const NO_CONFIG = '';
 
 let world: Awaited<ReturnType<typeof createTargetWorld>>;
 
@@ -30,8 +32,12 @@ async function add(path: string, config = CONFIG, spec = {}, labels = {}): Promi
   );
   const identity = { name: path.replace('/', '-'), image: 'vendor/image', labels: Object.fromEntries(pairs) };
   const id = await world.engine.createContainer({ ...identity, ...SERVER, ...spec });
+  if (config !== NO_CONFIG) await writeConfig(id, config);
+}
+
+async function writeConfig(container: string, config: string): Promise<void> {
   const owner = { mode: 0o755, uid: 0, gid: 0 };
-  await world.engine.writeFiles(id, [
+  await world.engine.writeFiles(container, [
     { path: '/conf', ...owner },
     { path: '/conf/zoo.cfg', content: config, ...owner },
   ]);
@@ -73,6 +79,31 @@ describe('--docker', () => {
     await add('shop/b', listing('a', 'b', 'gone'));
     await add('shop/c');
     expect(await select('shop')).toHaveLength(3);
+  });
+
+  describe('for containers that have just started', () => {
+    const NAMES = ['shop-a', 'shop-b'];
+    async function startBoth(config: string): Promise<void> {
+      await add('shop/a', config);
+      await add('shop/b', config);
+      for (const name of NAMES) await world.engine.startContainer(name);
+    }
+
+    it('waits as long as --timeout allows for them to list their members', async () => {
+      await startBoth(NO_CONFIG);
+      const writing = pause(20_000).then(() => Promise.all(NAMES.map((name) => writeConfig(name, listing('a', 'b')))));
+      const { exitCode, stderr, sessions } = await world.contact('znode ls / --docker shop --timeout 60s');
+      await writing;
+      expect(exitCode, stderr).toBe(0);
+      expect(sessions[0]?.servers).toHaveLength(2);
+    });
+
+    it('does not wait that long if their configurations show that they are unrelated', async () => {
+      await startBoth(CONFIG);
+      const startedAt = performance.now();
+      expect(await listChoices('znode ls / --docker shop --timeout 60s', 2)).toEqual(NAMES);
+      expect(performance.now() - startedAt).toBeLessThan(30_000);
+    });
   });
 
   it.each([CONFIG, listing('localhost'), listing('0.0.0.0')])('lists unrelated servers with %j', async (config) => {

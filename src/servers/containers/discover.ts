@@ -61,14 +61,18 @@ function rejectAmbiguity(found: Reading, all: readonly Reading[], request: Docke
   if (crowded) throw severalPortsError(crowded, request);
 }
 
+/** Whether a running server has shown neither its members nor that it is standalone. */
+const mayBeStarting = ({ container, peers, isPortGuessed, hasUnknownPeers = false }: ContainerServer): boolean =>
+  container.state === 'running' && peers.length === 0 && (isPortGuessed || hasUnknownPeers);
+
 async function readMatch(engine: Engine, match: NameMatch, request: DockerRequest): Promise<Reading> {
   const options = { ...request, areNamed: match.kind !== 'project' };
   const startedAt = performance.now();
   for (;;) {
     const containers = await inspectAll(engine, match.containers);
     const { servers, candidates } = await selectServers(engine, containers, options);
-    const awaitsFirst = servers.length === 0 && containers.some(looksLikeServer);
-    const limitMs = awaitsFirst ? limitOf(request, START_MS) : START_MS;
+    const awaitsStart = servers.length === 0 ? containers.some(looksLikeServer) : servers.some(mayBeStarting);
+    const limitMs = awaitsStart ? limitOf(request, START_MS) : START_MS;
     const isYoung = (container: ContainerDetails): boolean =>
       container.state === 'running' && uptimeMsOf(container) < limitMs;
     const awaited = candidates.length > 0 ? candidates.map(({ container }) => container) : containers;
