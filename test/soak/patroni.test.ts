@@ -63,7 +63,7 @@ it('zkd shows the Patroni primary, its replica, their sessions, the reduced time
   await startPatroni('pg2', connect);
   await pollOutput('znode', 'get', '/databases/shop/members/pg2').toContain('"running"');
   await pollOutput('leader', 'inspect', '/databases/shop/leader').toMatch(
-    /led by pg1 \(recipe: patroni\)\n.*\n +1 +candidate .*"pg2"/,
+    /led by pg1 \(recipe: patroni\)\n.*MODE.*\n.* leader .*\n +1 +candidate .*"pg2"/,
   );
   await pollOutput('session', 'ls').toMatch(/ 40s +2 /);
   expect(await readDoctorFindings(['--connect', connect])).toMatchObject(
