@@ -3,7 +3,6 @@ import { mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { pause } from '../../src/runtime/async/pause.js';
 import { formatServer } from '../../src/zookeeper/index.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { useQuickTime } from '../support/run/quick-time.js';
@@ -91,7 +90,8 @@ describe('--docker', () => {
 
     it('waits as long as --timeout allows for them to list their members', async () => {
       await startBoth(NO_CONFIG);
-      const writing = pause(20_000).then(() => Promise.all(NAMES.map((name) => writeConfig(name, listing('a', 'b')))));
+      const writeConfigs = () => Promise.all(NAMES.map((name) => writeConfig(name, listing('a', 'b'))));
+      const writing = new Promise((resolve) => setTimeout(resolve, 20_000)).then(writeConfigs);
       const { exitCode, stderr, sessions } = await world.contact('znode ls / --docker shop --timeout 60s');
       await writing;
       expect(exitCode, stderr).toBe(0);
