@@ -18,6 +18,17 @@ export const formatCauses = (causes: readonly MemberCause[]): string[] =>
 
 const NO_RESPONSE = /^(it does not respond on its client port|its client port is closed).*/s;
 
+/** A cause with a noun, such as "it is a follower", describes only one member. */
+const HAS_PLURAL = /^it (is(?! an? | the )|does) /;
+
+const toPluralPredicate = (cause: string): string =>
+  cause
+    .replace(/^it is /, 'are ')
+    .replace(/^it does /, 'do ')
+    .replace(', but is ', ', but are ')
+    .replace(', and has ', ', and have ')
+    .replaceAll(' its ', ' their ');
+
 /** Formats one cause as a short sentence for a line of progress. An election usually waits for the other causes. */
 export function summarizeCauses(causes: readonly MemberCause[]): string {
   const shorten = (cause: string): string =>
@@ -26,8 +37,7 @@ export function summarizeCauses(causes: readonly MemberCause[]): string {
   if (!first) return '';
   const text = shorten(first.cause);
   const ids = causes.filter(({ cause }) => shorten(cause) === text).map(({ member }) => member);
-  const plural = text.replace(/^it is /, 'are ').replace(/^it does /, 'do ');
-  if (ids.length > 1 && plural !== text) return `${formatMemberIds(ids)} ${plural}`;
+  if (ids.length > 1 && HAS_PLURAL.test(text)) return `${formatMemberIds(ids)} ${toPluralPredicate(text)}`;
   return `member ${first.member}${text.startsWith('it ') ? text.slice('it'.length) : `: ${text}`}`;
 }
 

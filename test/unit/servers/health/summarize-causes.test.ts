@@ -24,3 +24,12 @@ it('a line of progress names the members that an election is waiting for', () =>
   ].map((cause, index) => ({ member: index + 1, cause }));
   expect(summarizeCauses(causes)).toBe('members 2, 3 do not respond yet');
 });
+
+it.each([
+  ['it is running, but is not part of a quorum', 'members 1, 2 are running, but are not part of a quorum'],
+  ['it is still starting, and has loaded its data', 'members 1, 2 are still starting, and have loaded their data'],
+  ['it is still loading its data', 'members 1, 2 are still loading their data'],
+  ['it is a follower, not an observer', 'member 1 is a follower, not an observer'],
+])('a line of progress is grammatical if two members have the cause "%s"', (cause, expected) => {
+  expect(summarizeCauses([1, 2].map((member) => ({ member, cause })))).toBe(expected);
+});
