@@ -121,6 +121,37 @@ describe('replicas that crash because of a delivered file', () => {
   });
 });
 
+describe('a replica that enters a crash loop just before it is notified', () => {
+  let result: CommandResult;
+
+  beforeEach(async () => {
+    const { engine } = world;
+    await succeed(SYNC, 'config set shop/color red');
+    await engine.setRestartPolicy('shop-1', 'unless-stopped');
+    const attachExec = engine.attachExec.bind(engine);
+    engine.attachExec = async (id, options) => {
+      engine.attachExec = attachExec;
+      await engine.writeFiles('shop-1', [{ path: '/tmp/crash', content: 'always', mode: 0o644, uid: 99, gid: 99 }]);
+      await expect
+        .poll(() => engine.findContainer('shop-1'), { timeout: 30_000 })
+        .toMatchObject({ state: 'restarting' });
+      return attachExec(id, options);
+    };
+    result = await world.zkd([...SYNC.split(' '), '--exec', 'kill -s HUP 1', '--cluster', 'zk'], undefined);
+  });
+
+  it('is listed in the result, with a warning', () => {
+    const containers = ['shop-1', 'shop-2'].map((container) => ({ container, outcome: 'delivered', error: null }));
+    expect(result).toMatchObject({ exitCode: 0, document: { containers } });
+    expect(warningsOf(result)).toEqual([expect.stringContaining('shop-1: it was not running')]);
+  });
+
+  it('passes the new file on to its replacement', async () => {
+    await succeed('containers rollout shop --env VERSION=v1');
+    expect(await servedColors()).toEqual(['red', 'red']);
+  });
+});
+
 it('a stopped replica does not get a file that a running one has rejected', async () => {
   await succeed(SYNC, 'config set shop/color broken');
   await world.engine.stopContainer('shop-1');

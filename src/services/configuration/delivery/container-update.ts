@@ -169,7 +169,9 @@ export async function deliverToContainer(
   write: (delivery: ContainerDelivery) => Promise<ContainerOutcome>,
 ): Promise<DeliveryOutcome> {
   const { content, after, by, appliedVersions, roots, timeoutMs, isDefaultTimeout, signal } = request;
-  const { records, outcome } = update;
+  const { records } = update;
+  // A container may get a second attempt, which must not inherit the error of the first.
+  const outcome: DeliveryOutcome = { ...update.outcome, error: null, warning: null };
   const context = {
     session,
     engine,

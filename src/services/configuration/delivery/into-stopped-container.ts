@@ -6,6 +6,7 @@ import { restartHistoryOf, type ContainerDetails, type Engine } from '../../../e
 import { hasReason, ZkdError } from '../../../errors.js';
 import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
+import { removeBackups } from './backup.js';
 import { versionOf } from './delivery-source.js';
 import {
   compareFiles,
@@ -39,9 +40,12 @@ export async function deliverIntoStoppedContainer(
   if (container.state === 'running' && !isCrashLooping(container)) return deliverIntoContainer(engine, delivery);
   const { id: containerId } = container;
   const { found, desired, areFilesCurrent } = await compareFiles(engine, container, delivery);
+  const version = versionOf(delivery.content);
+  if (!areFilesCurrent) await writeOrRestore(engine, desired, { containerId, found, version });
+  // If the container has exited during an attempt with this version, a rollout or a rollback would use that backup.
+  const unfinishedPaths = found.filter(({ unproven }) => unproven.includes(version)).map(({ path }) => path);
+  if (unfinishedPaths.length > 0) await removeBackups(engine, containerId, unfinishedPaths);
   if (areFilesCurrent && delivery.hasApplied(containerId)) return { containerId, isChanged: false, warning: undefined };
-  if (!areFilesCurrent)
-    await writeOrRestore(engine, desired, { containerId, found, version: versionOf(delivery.content) });
   await listAsDelivered(engine, container, delivery);
   const written = { containerId, isChanged: true, warning: UNCHECKED };
   const current = await engine.findContainer(containerId);
