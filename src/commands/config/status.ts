@@ -94,9 +94,9 @@ export default class ConfigStatus extends RegistryCommand<StatusResult> {
     const style = this.output.style.stdout;
     await this.output.printList(targets, result, targetList(style, new Date()), flags.output);
     if (targets.some(({ rejected }) => rejected))
-      this.output.printInfo('Correct the rejected value, or run "zkd config sync" without --watch to try it again');
+      this.output.printInfo('Correct the rejected value. To try it again, repeat the delivery without --watch');
     this.output.explainIfEmpty(targets, {
-      explanation: 'No deliveries to containers are recorded',
+      explanation: 'No deliveries to running containers are recorded',
       next: cmd`zkd config sync app --target CONTAINER:/etc/app.env`,
     });
     return result;

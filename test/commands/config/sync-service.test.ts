@@ -152,6 +152,66 @@ describe('a replica that enters a crash loop just before it is notified', () => 
   });
 });
 
+describe('a replica that is stopped during a delivery', () => {
+  const readFile = async (name: string) => String(await world.engine.readFile(name, '/tmp/shop/shop.env'));
+
+  /** Runs `action` once, while the delivery checks this replica after its restart. */
+  async function duringCheckOf(name: string, action: () => Promise<unknown>): Promise<void> {
+    const { engine } = world;
+    const container = await engine.findContainer(name);
+    const restart = engine.restartContainer.bind(engine);
+    engine.restartContainer = async (id, options) => {
+      await restart(id, options);
+      if (id !== container?.id) return;
+      engine.restartContainer = restart;
+      void sleep(50).then(action);
+    };
+  }
+
+  beforeEach(() => succeed(`${SYNC} --restart`, 'config set shop/color red'));
+
+  it.each([
+    ['before its turn', 'shop-1', 'shop-2'],
+    ['in the first turn', 'shop-1', 'shop-1'],
+    ['in the last turn', 'shop-2', 'shop-2'],
+  ])('%s gets the file with a warning, and stays stopped', async (_, restarted, stopped) => {
+    await duringCheckOf(restarted, () => world.engine.stopContainer(stopped));
+    const result = await zkd(`${SYNC} --restart`);
+    const containers = [{ outcome: 'delivered' }, { outcome: 'delivered' }];
+    expect(result).toMatchObject({ exitCode: 0, document: { containers } });
+    expect(warningsOf(result)).toContainEqual(expect.stringContaining(`${stopped}: it was not running`));
+    expect(await readFile(stopped)).toContain('red');
+    expect(await world.engine.findContainer(stopped)).toMatchObject({ state: 'exited' });
+  });
+
+  it('gets the file if it is started again after its turn', async () => {
+    const { engine } = world;
+    await duringCheckOf('shop-1', async () => {
+      await engine.stopContainer('shop-1');
+      await duringCheckOf('shop-2', () => engine.startContainer('shop-1'));
+    });
+    await succeed(`${SYNC} --restart`, 'config status');
+    expect(await servedColors()).toEqual(['red', 'red']);
+  });
+
+  it('is left out if it is also removed', async () => {
+    await duringCheckOf('shop-1', () => world.engine.removeContainer('shop-2', { force: true }));
+    expect(await zkd(`${SYNC} --restart`)).toMatchObject({
+      exitCode: 0,
+      document: { containers: [{ container: 'shop-1' }] },
+    });
+  });
+
+  it('fails the delivery if no replica has verified the file, which a second run delivers', async () => {
+    const names = ['shop-1', 'shop-2'];
+    await duringCheckOf('shop-1', () => Promise.all(names.map((name) => world.engine.stopContainer(name))));
+    expect(await zkd(`${SYNC} --restart`)).toMatchObject({ exitCode: 9 });
+    for (const name of names) expect(await readFile(name)).toContain('blue');
+    await succeed(`${SYNC} --restart`, 'containers rollout shop');
+    expect(await servedColors()).toEqual(['red', 'red']);
+  });
+});
+
 it('a stopped replica does not get a file that a running one has rejected', async () => {
   await succeed(SYNC, 'config set shop/color broken');
   await world.engine.stopContainer('shop-1');

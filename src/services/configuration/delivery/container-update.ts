@@ -27,6 +27,8 @@ export interface DeliveryRules extends Pick<ContainerDelivery, 'owner' | 'after'
 export interface DeliveryRequest extends DeliveryRules {
   readonly engine: EngineIdentity;
   readonly targets: readonly Target[];
+  /** Whether instances that have exited are targets. An instance that exits during the delivery then remains one. */
+  readonly includesExited?: boolean;
   readonly roots: SourceRoots;
   readonly source: DeliverySource;
   readonly content: RenderedContent;
@@ -75,7 +77,7 @@ export interface ContainerUpdate extends UpdateTarget {
   readonly unsaved: readonly TargetRecord[];
   readonly isOutOfService: boolean;
   readonly isHeld: boolean;
-  readonly isStopped: boolean;
+  isStopped: boolean;
   outcome: DeliveryOutcome;
 }
 

@@ -180,13 +180,14 @@ class RollingDelivery {
     if (!signal.aborted && !hasDeparted(replica)) onContainer?.(replica.outcome);
   }
 
-  /** Delivers to the containers that were not running at the start, and to the instances that have crashed since. */
+  /** Delivers to the containers that were not running at the start, and to the instances that have stopped since. */
   async #updateStopped(): Promise<void> {
     const { signal, onContainer } = this.#request;
     for (const replica of this.#replicas.filter((one) => one.progress === 'waiting' || hasDeparted(one))) {
-      const outcome = await this.#deliver(replica, (delivery) => {
+      const outcome = await this.#deliver(replica, async (delivery) => {
         this.#checkNotRejected();
-        return deliverIntoStoppedContainer(this.#engine, delivery, replica.isStopped);
+        const isTarget = replica.isStopped || (await this.#keepAsTarget(replica));
+        return deliverIntoStoppedContainer(this.#engine, delivery, isTarget);
       });
       replica.outcome = outcome;
       signal.throwIfAborted();
@@ -196,6 +197,21 @@ class RollingDelivery {
         : null;
       onContainer?.({ ...outcome, warning: warning ?? outcome.warning });
     }
+  }
+
+  /**
+   * Returns whether an instance that has missed its turn still gets the file. Rejects if it has exited and the file is
+   * not verified, because the file may be the reason why someone has stopped it.
+   */
+  async #keepAsTarget(replica: Replica): Promise<boolean> {
+    if (!this.#request.includesExited) return false;
+    const container = await this.#engine.findContainer(replica.container);
+    if (container?.state === 'running' || container?.state === 'restarting') return true;
+    if (container?.state !== 'exited') return false;
+    if (!this.#isVerified)
+      throw new ZkdError('failure', 'it stopped before any container was healthy with the new file');
+    replica.isStopped = true;
+    return true;
   }
 
   #checkNotRejected(): void {

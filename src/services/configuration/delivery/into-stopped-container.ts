@@ -26,16 +26,16 @@ function isCrashLooping(container: ContainerDetails): boolean {
 }
 
 /**
- * Writes the files, and never starts a container that has exited. Unless `wasStopped` is true, the container was
- * running when the delivery started, and gets the files only if it is in a crash loop. Otherwise the reason is `gone`.
+ * Writes the files, and never starts a container that has exited. Unless `isTarget` is true, the container gets the
+ * files only if it is in a crash loop. Otherwise the reason is `gone`.
  */
 export async function deliverIntoStoppedContainer(
   engine: Engine,
   delivery: ContainerDelivery,
-  wasStopped: boolean,
+  isTarget: boolean,
 ): Promise<ContainerOutcome> {
   const container = await engine.findContainer(delivery.container);
-  if (!container || !(wasStopped || isCrashLooping(container)))
+  if (!container || !(isTarget || isCrashLooping(container)))
     throw new ZkdError('failure', 'it was stopped or removed', { details: { reason: 'gone' } });
   if (container.state === 'running' && !isCrashLooping(container)) return deliverIntoContainer(engine, delivery);
   const { id: containerId } = container;

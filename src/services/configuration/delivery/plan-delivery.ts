@@ -56,7 +56,7 @@ export async function planDelivery(
   const sources = await readSources(session, sourcesRequestOf(request.source, request.roots), context.signal);
   const content = await renderContent(request.source, sources, context.signal);
   const isSecret = await hasSecrets(session, sources.configuration);
-  return { ...request, ...context, engine: view.engine, targets, content, isSecret };
+  return { ...request, ...context, engine: view.engine, targets, includesExited: true, content, isSecret };
 }
 
 async function findTargets(
