@@ -66,10 +66,7 @@ export async function replaceContainer(
   const { old, spec, runningNextId, order, verify } = replacement;
   const { engine } = context;
   await verify(undefined);
-  if (order === 'stop-first') {
-    await awaitAgent(old, context);
-    await rejectExcluded(old, spec, context);
-  }
+  if (order === 'stop-first') await awaitAgent(old, context);
   const labels = { ...spec.labels, [REPLACES_LABEL]: old.name, [ORDER_LABEL]: order };
   const id = runningNextId ?? (await engine.createContainer({ ...spec, name: nextName(old.name), labels }));
   const next = await runUnderLease(engine, () => handOver(replacement, id, context)).catch(async (error: unknown) => {
@@ -100,12 +97,12 @@ export async function awaitAgent(old: ContainerSummary, context: DeploymentConte
 /** Rejects if the agent's filter would exclude the replacement of a container, before that container is stopped. */
 async function rejectExcluded(
   old: ContainerSummary,
-  spec: ContainerSpec,
+  { name, labels }: ContainerSummary,
   { engine, session, root }: DeploymentContext,
 ): Promise<void> {
   const { filter } = await findAgent(session, (await engine.identify()).id, root);
-  // The image may add labels, which the old container has too.
-  const next = { ...old, name: nextName(old.name), labels: { ...old.labels, ...spec.labels } };
+  // The networks are those of the old container, because a new one has no network ids before its start.
+  const next = { ...old, name, labels };
   const mismatch = findFilterMismatch(next, filter);
   if (mismatch === undefined) return;
   throw new ZkdError(
@@ -124,6 +121,7 @@ async function handOver(replacement: Replacement, id: string, context: Deploymen
   const [oldInstance, next] = await Promise.all([findInstance(old.id, context), findInstance(id, context)]);
   if (runningNextId === undefined) await copyNetworksAndFiles(oldInstance, next.container, spec, context);
   if (order === 'stop-first') {
+    await rejectExcluded(old, next.container, context);
     const acceptedConnections =
       effectiveHealth(oldInstance.container) === null && (await acceptsConnections(oldInstance));
     await drainAndStop(old.id, stopTimeoutMs, context);
