@@ -51,11 +51,11 @@ export function startZkd(args: readonly string[], options: ZkdOptions & { readon
   });
 }
 
-/** Starts a zkd that runs until the end of the test. The result can wait for a text on stdout or stderr. */
+/** Starts a zkd that runs until the end of the test at most. The result can wait for a text on stdout or stderr. */
 export function followZkd(
   args: readonly string[],
   options: ZkdOptions = {},
-): { waitForOutput(text: string): Promise<void> } {
+): { readonly child: ReturnType<typeof startZkd>; waitForOutput(text: string): Promise<void> } {
   const child = startZkd(args, options);
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
@@ -63,7 +63,7 @@ export function followZkd(
     child.kill();
     await child;
   });
-  return { waitForOutput: async (text) => await expect.poll(() => output, { timeout: 60_000 }).toContain(text) };
+  return { child, waitForOutput: async (text) => await expect.poll(() => output, { timeout: 60_000 }).toContain(text) };
 }
 
 interface Ended {

@@ -1,5 +1,6 @@
 /** Formats configuration deliveries and delivered files for people. */
 import type { AfterDelivery, DeliveryOutcome, TargetStatus } from '../../services/configuration/index.js';
+import { formatCount } from '../../runtime/text/plural.js';
 import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
 import { formatAgeSince } from './registration.js';
@@ -22,6 +23,15 @@ export function renderDelivery({ container, paths, outcome, error }: DeliveryOut
 export function renderPlannedDelivery(planned: DeliveryOutcome, after: AfterDelivery, style: Style): string {
   if (planned.outcome !== 'delivered') return renderDelivery(planned, style);
   return `${style.strong(planned.container)}: would deliver ${planned.paths.join(', ')}${describeNotification(after)}`;
+}
+
+/** Formats the last line of a delivery, such as `Updated 2 of 3 containers, and skipped 1 more`. */
+export function summarizeDelivery(outcomes: readonly DeliveryOutcome[], skipCount: number, isDryRun: boolean): string {
+  const verb = isDryRun ? 'Would update' : 'Updated';
+  const count = outcomes.filter(({ outcome }) => outcome === 'delivered').length;
+  if (outcomes.length === 0) return `${verb} no container, because none can get the file now`;
+  const updated = `${verb} ${count} of ${formatCount(outcomes.length, 'container')}`;
+  return skipCount === 0 ? updated : `${updated}, and ${isDryRun ? 'skip' : 'skipped'} ${skipCount} more`;
 }
 
 /**

@@ -35,7 +35,7 @@ export default class ConfigStatus extends RegistryCommand<StatusResult> {
   ];
   static override changes = ['prune', 'forget'];
   static override summary = 'Show whether containers have their current configuration.';
-  static override description = `Lists the files that "zkd config sync" has delivered, with the expected version and the one that each container received. It works from any machine, and exits with 10 unless all files are up to date.`;
+  static override description = `Lists the files that "zkd config sync" has delivered, with the expected version and the one that each container received. It works from any machine, and exits with 10 unless all listed files are up to date. It omits the stopped instances of a service, except those that have exited because of their file.`;
   static override examples = [
     { description: 'Show all delivered files', command: '<%= config.bin %> config status' },
     {

@@ -7,31 +7,28 @@ import { prefixesArgument } from '../../cli/flags/config/keys.js';
 import { registryFlag } from '../../cli/flags/services/registry.js';
 import { settleFlag } from '../../cli/flags/common/settle.js';
 import { readInput } from '../../cli/flags/znode/znode.js';
-import { renderDelivery, renderPlannedDelivery } from '../../cli/render/delivery.js';
+import { renderDelivery, renderPlannedDelivery, summarizeDelivery } from '../../cli/render/delivery.js';
 import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
 import {
   describeLoneProfile,
-  DeliveryLease,
-  GuardedDelivery,
   keysSource,
   parseKey,
   failedRollbackOf,
-  planDelivery,
-  previewDelivery,
+  hasFile,
+  planSingleDelivery,
   reconcileDeliveries,
   TEMPLATE_SIZE_LIMIT,
   templateSource,
   type DeliveryOutcome,
-  type DeliveryRequest,
   type DeliverySource,
   type FailedDeliveryRollback,
   type DeliverySpec,
   type ReconcileRequest,
+  type Skip,
   type SkippedContainer,
-  type Turn,
 } from '../../services/configuration/index.js';
 import type { Engine } from '../../engine/index.js';
-import { hasReason, messageOf, ZkdError } from '../../errors.js';
+import { hasReason, isInterruption, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
 import { declareSelf, readDeclaration } from '../../servers/sessions/index.js';
@@ -55,7 +52,7 @@ interface SyncResult {
   readonly version: string;
   /** The outcome for each container. In a dry run, these are the expected outcomes. */
   readonly containers: readonly SyncDocument[];
-  /** The running containers of other ZooKeepers and those that the agent's filter excludes, if there are any. */
+  /** The other containers of the service, if there are any, each with the reason why it does not get the file. */
   readonly skipped?: readonly SkippedContainer[];
   readonly dryRun: boolean;
 }
@@ -107,7 +104,7 @@ Containers are updated one at a time, and each must be healthy again before the 
 
   #delivering: Promise<unknown> | undefined;
   #hasPrintedTarget = false;
-  #skips: Pick<SyncResult, 'skipped'> = {};
+  #skips: readonly Skip[] = [];
 
   async run(): Promise<SyncResult> {
     const { args, flags } = await this.parse(ConfigSync);
@@ -118,21 +115,28 @@ Containers are updated one at a time, and each must be healthy again before the 
       const warning = await describeLoneProfile(() => this.session(flags), flags.root, prefixes);
       if (warning !== undefined) this.output.printWarning(warning);
       return this.#sync(flags, selector, source).catch((error: unknown) => {
+        this.#printSkips();
         throw this.#withSkips(error);
       });
     });
   }
 
-  #reportSkips(skipped: readonly SkippedContainer[]): void {
-    this.#skips = skipped.length > 0 ? { skipped } : {};
-    for (const { container, cause } of skipped)
-      this.output.printWarningOnce(`${container} is skipped, because ${cause}. To include it, use --target`);
+  #printSkips(): void {
+    for (const { container, cause, remedy } of this.#skips) {
+      const sentences = [`${container} is skipped, because ${cause}`, ...(remedy === undefined ? [] : [remedy])];
+      this.output.printWarningOnce(sentences.join('. '));
+    }
+  }
+
+  get #skipFields(): Pick<SyncResult, 'skipped'> {
+    const skipped = this.#skips.map(({ container, cause }) => ({ container, cause }));
+    return skipped.length > 0 ? { skipped } : {};
   }
 
   #withSkips(error: unknown): unknown {
-    if (!this.#skips.skipped || !(error instanceof ZkdError)) return error;
+    if (this.#skips.length === 0 || !(error instanceof ZkdError)) return error;
     const { code, message, cause, suggestions, details } = error;
-    return new ZkdError(code, message, { cause, suggestions, details: { ...details, ...this.#skips } });
+    return new ZkdError(code, message, { cause, suggestions, details: { ...details, ...this.#skipFields } });
   }
 
   async #sync(flags: SyncFlags, selector: DeliverySpec['selector'], source: DeliverySource): Promise<SyncResult> {
@@ -146,41 +150,34 @@ Containers are updated one at a time, and each must be healthy again before the 
       await this.#watch({ ...request, settleMs: flags.settle }, engine, flags);
       return { version: '', containers: [], dryRun: false };
     }
+    return this.#deliverOnce(request, engine, flags);
+  }
+
+  async #deliverOnce(request: DeliverySpec, engine: Engine, flags: SyncFlags): Promise<SyncResult> {
     const { version, outcomes } = await this.inSession(flags, async (session, signal) => {
-      const makePlan = (): Promise<DeliveryRequest> =>
-        planDelivery(session, engine, request, {
-          signal,
-          allowsMissing: flags.watch,
-          onContainer: (outcome) => this.#printOutcome(outcome),
-          onMissing: (error) => this.output.printWarning(messageOf(error)),
-        });
-      let plan = await makePlan();
-      const deliver = async (turn: Turn): Promise<DeliveryOutcome[]> => {
-        // Until the lease was acquired, another process could deliver newer content.
-        if (selector.kind === 'service') plan = await makePlan();
-        signal.throwIfAborted();
-        const delivering = new GuardedDelivery().deliver(turn.session, turn.engine, plan);
-        this.#delivering = delivering;
-        return delivering;
-      };
-      const onWait = (holder: string): void => this.#printWait(holder);
-      const onDelay = (warning: string): void => this.output.printWarning(warning);
-      const apply = (): Promise<DeliveryOutcome[]> =>
-        new DeliveryLease(request, engine).run({ session, engine: plan.engine, signal, onWait, onDelay }, deliver);
-      const preview = (): Promise<DeliveryOutcome[]> => previewDelivery(session, engine, plan);
-      const results = await this.execute({ preview, apply });
-      return { version: plan.content.version, outcomes: results };
+      const delivery = await planSingleDelivery({ session, engine }, request, {
+        signal,
+        allowsMissing: flags.watch,
+        onContainer: (outcome) => this.#printOutcome(outcome),
+        onInterrupted: (outcome) => this.output.printInfo(renderDelivery(outcome, this.output.style.stderr)),
+        onWarning: (warning) => this.output.printWarning(warning),
+        onWait: (message) => this.output.printInfo(message),
+        onStart: (work) => {
+          this.#delivering = work;
+        },
+      });
+      return this.execute(delivery);
     });
     const { isDryRun: dryRun } = this;
-    if (outcomes.some(({ outcome }) => outcome === 'failed')) throw deliveryFailedError(version, outcomes, dryRun);
+    if (!outcomes.every(hasFile)) throw deliveryFailedError(version, outcomes, dryRun);
     if (dryRun)
       this.output.print(
         outcomes.map((outcome) => renderPlannedDelivery(outcome, request.after, this.output.style.stdout)),
       );
-    const count = outcomes.filter(({ outcome }) => outcome === 'delivered').length;
-    this.output.summarize(`${dryRun ? 'Would update' : 'Updated'} ${count} of ${outcomes.length} containers`);
-    if (!dryRun) this.output.suggestNext(cmd`zkd config status`);
-    return { version, containers: outcomes.map(documentOf), ...this.#skips, dryRun };
+    this.#printSkips();
+    this.output.summarize(summarizeDelivery(outcomes, this.#skips.length, dryRun));
+    if (!dryRun && outcomes.length > 0) this.output.suggestNext(cmd`zkd config status`);
+    return { version, containers: outcomes.map(documentOf), ...this.#skipFields, dryRun };
   }
 
   async #loadServiceSpec(engine: Engine): Promise<Pick<DeliverySpec, 'identify' | 'onSkip' | 'createDrain'>> {
@@ -188,7 +185,11 @@ Containers are updated one at a time, and each must be healthy again before the 
     const announce = (text: string): void => this.output.printWarning(text);
     return {
       identify: () => this.registryIdentity(engine),
-      onSkip: (skipped) => this.#reportSkips(skipped),
+      onSkip: (skips) => {
+        this.#skips = skips;
+        // A single delivery names them at its end, when the list is final.
+        if (this.isStream) this.#printSkips();
+      },
       createDrain: (request) => new InstanceRestartDrain({ ...this.sessionIdentity.latest, ...request }, announce),
     };
   }
@@ -203,7 +204,7 @@ Containers are updated one at a time, and each must be healthy again before the 
         onContainer: (outcome) =>
           void this.#writeEvent(outcome).catch(ignoreError('The command exits after an interruption anyway')),
         onError: (error) => this.output.printWarning(messageOf(error)),
-        onWait: (holder) => this.#printWait(holder),
+        onWait: (message) => this.output.printInfo(message),
         onDelay: (warning) => this.output.printWarning(warning),
         onConnection: (isConnected) =>
           this.output.printInfo(
@@ -222,10 +223,6 @@ Containers are updated one at a time, and each must be healthy again before the 
     if (prefixes.length > 0) return keysSource(prefixes, format);
     if (template === undefined) throw new ZkdError('usage', 'Nothing to deliver: pass PREFIX or --template FILE');
     return templateSource(asUtf8(await readInput(template, this.context.stdin, TEMPLATE_SIZE_LIMIT)));
-  }
-
-  #printWait(holder: string): void {
-    this.output.printInfo(`Waiting for another delivery of this file: ${holder}`);
   }
 
   #printOutcome(outcome: DeliveryOutcome): void {
@@ -249,7 +246,10 @@ Containers are updated one at a time, and each must be healthy again before the 
    * still gets its signal, command or restart.
    */
   override async finally(): Promise<void> {
-    await this.#delivering?.catch(ignoreError('The command has already failed or was interrupted'));
+    await this.#delivering?.catch((error: unknown) => {
+      // The command has already reported the error.
+      if (isInterruption(error)) this.output.printInfo('To finish the delivery, run the same command again');
+    });
     await super.finally();
   }
 }
@@ -262,7 +262,7 @@ function documentOf({ container, paths, outcome, error }: DeliveryOutcome): Sync
 }
 
 function deliveryFailedError(version: string, outcomes: readonly DeliveryOutcome[], isDryRun: boolean): ZkdError {
-  const doneCount = outcomes.filter(({ outcome }) => outcome === 'delivered' || outcome === 'unchanged').length;
+  const doneCount = outcomes.filter(hasFile).length;
   const failed = outcomes.filter(({ outcome }) => outcome === 'failed');
   const causes = failed.map(({ container, error }) => `${container}: ${error?.message ?? ''}`).join('\n  ');
   const details = { version, containers: outcomes.map(documentOf) };

@@ -4,12 +4,9 @@
 export type { AfterDelivery } from './delivery/after-delivery.js';
 export type { RestartDrain, RestartDrainRequest } from './delivery/restart-drain.js';
 export { changeKeys, type ChangeResult } from './store/change.js';
-export { planDelivery, type DeliverySpec } from './delivery/plan-delivery.js';
-export type { DeliveryOutcome, DeliveryRules } from './delivery/container-update.js';
-export { previewDelivery } from './delivery/deliver.js';
-export type { DeliveryRequest } from './delivery/container-update.js';
-export { DeliveryLease, type Turn } from './delivery/delivery-lease.js';
-export { GuardedDelivery } from './delivery/guarded-delivery.js';
+export type { DeliverySpec } from './delivery/plan-delivery.js';
+export { planSingleDelivery } from './delivery/single-delivery.js';
+export { hasFile, type DeliveryOutcome, type DeliveryRules } from './delivery/container-update.js';
 export { keysSource, templateSource, type DeliverySource } from './delivery/delivery-source.js';
 export {
   findGoneTargets,
@@ -61,4 +58,4 @@ export { watchKeys } from './store/watch-keys.js';
 
 /** The default root of the configuration. */
 export const CONFIGURATION_ROOT = '/config';
-export type { SkippedContainer } from './delivery/delivery-targets.js';
+export type { Skip, SkippedContainer } from './delivery/skips.js';

@@ -96,6 +96,7 @@ export { planContainers, type FailedContainer, type RunPreview, type RunResult }
 export { checkRun, containerNames, type ContainerSettings, type RunRequest, type DesiredApp } from './run/run-plan.js';
 export {
   acquireLease,
+  serviceLeasePath,
   releaseLease,
   findLeaseHolder,
   agentLeasePath,

@@ -194,11 +194,11 @@ describe('a replica that is stopped during a delivery', () => {
     expect(await servedColors()).toEqual(['red', 'red']);
   });
 
-  it('is left out if it is also removed', async () => {
+  it('is named as skipped if it is also removed', async () => {
     await duringCheckOf('shop-1', () => world.engine.removeContainer('shop-2', { force: true }));
     expect(await zkd(`${SYNC} --restart`)).toMatchObject({
       exitCode: 0,
-      document: { containers: [{ container: 'shop-1' }] },
+      document: { containers: [{ container: 'shop-1' }], skipped: [{ container: 'shop-2' }] },
     });
   });
 

@@ -112,10 +112,10 @@ it('reports why a file cannot be written, and leaves the container unchanged', a
     `${mounted}:/nowhere/app.env`,
   ].map((target) => deliver({}, target));
   expect((await Promise.all(outcomes)).flat()).toEqual([
-    'failed: the file system at that path is read-only: mount a writable volume',
-    'failed: the file is a mount point and cannot be replaced: mount its folder instead',
-    'failed: a folder with that name exists',
-    'failed: the parent folder does not exist',
+    'failed: the file system at that path is read-only: mount a writable volume; the container does not have the file',
+    'failed: the file is a mount point and cannot be replaced: mount its folder instead; the container has the old file',
+    'failed: a folder with that name exists; the container does not have the file',
+    'failed: the parent folder does not exist; the container does not have the file',
   ]);
 });
 

@@ -2,9 +2,8 @@
 import { expect } from 'vitest';
 import {
   changeKeys,
-  GuardedDelivery,
   parseTarget,
-  planDelivery,
+  planSingleDelivery,
   readDeliveryStatus,
   type TargetStatus,
   type DeliverySpec,
@@ -36,9 +35,8 @@ export function createDeliveryHelpers(services: ReturnType<typeof useBalancedSer
     overrides: Partial<DeliverySpec>,
     targets: readonly string[],
   ): Promise<string[]> => {
-    const plan = await planDelivery(
-      session,
-      services.ensembles.engine,
+    const delivery = await planSingleDelivery(
+      { session, engine: services.ensembles.engine },
       {
         selector: { kind: 'named', targets: targets.map(parseTarget) },
         roots: { root: '/config', registry: '/docker' },
@@ -53,11 +51,13 @@ export function createDeliveryHelpers(services: ReturnType<typeof useBalancedSer
       {
         signal: new AbortController().signal,
         onContainer: () => undefined,
-        onMissing: () => undefined,
+        onWarning: () => undefined,
+        onWait: () => undefined,
+        onStart: () => undefined,
         allowsMissing: false,
       },
     );
-    const outcomes = await new GuardedDelivery().deliver(session, services.ensembles.engine, plan);
+    const { outcomes } = await delivery.apply();
     return outcomes.map(({ outcome, error }) => (error ? `${outcome}: ${error.message}` : outcome));
   };
   const deliver = (overrides: Partial<DeliverySpec>, ...targets: string[]): Promise<string[]> =>

@@ -6,7 +6,7 @@ import { ignoreError } from '../../../runtime/ignore-error.js';
 import { classifyContainer, effectiveHealth } from '../../registry/index.js';
 import { backupPathOf, readWithBackup } from './backup.js';
 import { versionOf } from './delivery-source.js';
-import type { ContainerDelivery, FileFailure } from './into-container.js';
+import type { ContainerDelivery, FileFailure } from './container-delivery.js';
 import type { Rejection } from './rejections.js';
 import { isStranded } from './stranded.js';
 

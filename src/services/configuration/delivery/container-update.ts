@@ -7,11 +7,12 @@ import { notificationIdOf } from './after-delivery.js';
 import type { RenderedContent, SourceRoots, DeliverySource } from './delivery-source.js';
 import { readRecord, recordPath, writeRecord, type TargetRecord } from './delivery-records.js';
 import type { Target } from './delivery-targets.js';
-import type { ContainerDelivery, ContainerOutcome } from './into-container.js';
-import { describeLeftFiles } from './left-state.js';
+import type { ContainerDelivery, ContainerOutcome } from './container-delivery.js';
+import { describeFileState, describeLeftFiles } from './left-state.js';
 import type { RestartDrain, RestartDrainRequest } from './restart-drain.js';
 import type { MaxUnavailable, UpdateTarget } from './rolling.js';
 import type { Rejection } from './rejections.js';
+import type { Skip } from './skips.js';
 import { announceRestart, runUnderLease } from '../../registry/index.js';
 
 /** Delivery settings that do not depend on the content. */
@@ -52,6 +53,10 @@ export interface DeliveryRequest extends DeliveryRules {
   readonly signal: AbortSignal;
   /** Called for each container when it is done. */
   readonly onContainer?: (outcome: DeliveryOutcome) => void;
+  /** Called instead of `onContainer` for a container that was in progress when the signal aborted. */
+  readonly onInterrupted?: (outcome: DeliveryOutcome) => void;
+  /** Called at the end for each instance that has no outcome, because it was stopped or removed without the file. */
+  readonly onMissed?: (skip: Skip) => void;
 }
 
 export interface DeliveryOutcome {
@@ -210,8 +215,18 @@ export async function deliverToContainer(
   try {
     return await runUnderLease(engine, deliverAndRecord, describeState);
   } catch (error) {
-    return { ...outcome, outcome: 'failed', error: asZkdError(error) };
+    return { ...outcome, outcome: 'failed', error: await withFileState(asZkdError(error), engine, delivery) };
   }
+}
+
+/** Adds which file the container has now, unless the error says that already or is no failure. */
+async function withFileState(error: ZkdError, engine: Engine, delivery: ContainerDelivery): Promise<ZkdError> {
+  if (hasReason(error, 'failed-with-file', 'lease-lost')) return error;
+  if (delivery.isServiceInstance && hasReason(error, 'gone')) return error;
+  const state = await describeFileState(engine, delivery, error);
+  if (state === undefined) return error;
+  const { code, message, suggestions, details } = error;
+  return new ZkdError(code, `${message}; ${state}`, { cause: error, suggestions, details });
 }
 
 export const asZkdError = (error: unknown): ZkdError =>

@@ -20,7 +20,8 @@ import {
   type DeliveryRequest,
 } from './container-update.js';
 import { writeRecord } from './delivery-records.js';
-import { deliverIntoContainer, isDelivered, type ContainerDelivery, type ContainerOutcome } from './into-container.js';
+import type { ContainerDelivery, ContainerOutcome } from './container-delivery.js';
+import { deliverIntoContainer, isDelivered } from './into-container.js';
 import { deliverIntoStoppedContainer } from './into-stopped-container.js';
 import { describeRejection, type Rejection } from './rejections.js';
 import { failedRollbackOf } from './rollback.js';
@@ -48,7 +49,7 @@ export async function deliver(
     }),
   );
   await new RollingDelivery(session, engine, request, examined).run();
-  return selectOutcomes(examined);
+  return selectOutcomes(examined, request);
 }
 
 type Replica = ContainerUpdate & Examination;
@@ -105,7 +106,9 @@ class RollingDelivery {
   /** Selects the canaries for the case that no container is in service. Broken ones come last. */
   #selectLastCanaries(): Replica[] {
     const remaining = this.#replicas.filter((replica) => replica.progress === 'waiting' || hasDeparted(replica));
-    const candidates = remaining.filter(({ hasContent, condition }) => !hasContent && condition !== 'stopped');
+    // A container that has stopped since it was listed takes its turn too, so that it does not keep waiting.
+    const canTry = ({ condition, isStopped }: Replica): boolean => condition !== 'stopped' || !isStopped;
+    const candidates = remaining.filter((replica) => !replica.hasContent && canTry(replica));
     return candidates.toSorted((a, b) => Number(a.condition === 'broken') - Number(b.condition === 'broken'));
   }
 
@@ -150,7 +153,7 @@ class RollingDelivery {
   }
 
   async #update(replica: Replica, isCanary: boolean): Promise<void> {
-    const { signal, onContainer, onRejected } = this.#request;
+    const { onRejected } = this.#request;
     const isChecked = isCanary || !replica.isOutOfService;
     // A canary that was starting may get requests by now, so it is drained like a container in service.
     const mayServe = isCanary && replica.condition === 'starting' && !replica.isHeld;
@@ -177,25 +180,29 @@ class RollingDelivery {
       this.#isRejected = true;
       await onRejected?.(rejection);
     }
-    if (!signal.aborted && !hasDeparted(replica)) onContainer?.(replica.outcome);
+    this.#report(replica);
+  }
+
+  #report(replica: Replica): void {
+    const { signal, onContainer, onInterrupted } = this.#request;
+    if (hasDeparted(replica)) return;
+    if (signal.aborted) onInterrupted?.(replica.outcome);
+    else onContainer?.(replica.outcome);
   }
 
   /** Delivers to the containers that were not running at the start, and to the instances that have stopped since. */
   async #updateStopped(): Promise<void> {
-    const { signal, onContainer } = this.#request;
+    const hasLostCanaries = !this.#isVerified && this.#replicas.some(hasDeparted);
     for (const replica of this.#replicas.filter((one) => one.progress === 'waiting' || hasDeparted(one))) {
-      const outcome = await this.#deliver(replica, async (delivery) => {
+      const isUnchecked = hasLostCanaries && replica.progress === 'waiting' && !replica.hasContent;
+      replica.outcome = await this.#deliver(replica, async (delivery) => {
         this.#checkNotRejected();
+        if (isUnchecked) throw uncheckedError('it is not running, and the running containers stopped');
         const isTarget = replica.isStopped || (await this.#keepAsTarget(replica));
         return deliverIntoStoppedContainer(this.#engine, delivery, isTarget);
       });
-      replica.outcome = outcome;
-      signal.throwIfAborted();
-      if (hasDeparted(replica)) continue;
-      const warning = isSkipped(replica, this.#replicas)
-        ? `it is not running, and was skipped: ${outcome.error?.message}`
-        : null;
-      onContainer?.({ ...outcome, warning: warning ?? outcome.warning });
+      this.#report(replica);
+      this.#request.signal.throwIfAborted();
     }
   }
 
@@ -208,8 +215,7 @@ class RollingDelivery {
     const container = await this.#engine.findContainer(replica.container);
     if (container?.state === 'running' || container?.state === 'restarting') return true;
     if (container?.state !== 'exited') return false;
-    if (!this.#isVerified)
-      throw new ZkdError('failure', 'it stopped before any container was healthy with the new file');
+    if (!this.#isVerified) throw uncheckedError('it stopped');
     replica.isStopped = true;
     return true;
   }
@@ -234,6 +240,9 @@ class RollingDelivery {
   }
 }
 
+const uncheckedError = (event: string): ZkdError =>
+  new ZkdError('failure', `${event} before any container was healthy with the new file`);
+
 /** Whether a stopped instance did not get the file. That is not a failure as long as the service has running ones. */
 function isSkipped(
   { isStopped, records, outcome, progress }: ContainerUpdate,
@@ -241,11 +250,25 @@ function isSkipped(
 ): boolean {
   const hasFailedAsCanary = progress === 'failed';
   if (!isStopped || hasFailedAsCanary || hasFile(outcome)) return false;
-  return isServiceInstance(records) && all.some((other) => !other.isStopped);
+  return isServiceInstance(records) && all.some((other) => !other.isStopped && !hasDeparted(other));
 }
 
-const selectOutcomes = (updates: readonly ContainerUpdate[]): DeliveryOutcome[] =>
-  updates.filter((update) => !hasDeparted(update) && !isSkipped(update, updates)).map(({ outcome }) => outcome);
+/** Whether an instance has no outcome, so that it cannot fail the delivery. */
+const isLeftOut = (update: ContainerUpdate, all: readonly ContainerUpdate[]): boolean =>
+  hasDeparted(update) || isSkipped(update, all);
+
+function describeMiss(update: ContainerUpdate): string {
+  if (hasDeparted(update)) return 'it was stopped or removed during the delivery';
+  const { error } = update.outcome;
+  return error ? `it is not running, and did not get the file: ${error.message}` : 'the delivery has stopped before it';
+}
+
+/** Returns the outcomes, and reports the instances that have none. */
+function selectOutcomes(updates: readonly ContainerUpdate[], { onMissed }: DeliveryRequest): DeliveryOutcome[] {
+  const leftOut = updates.filter((update) => isLeftOut(update, updates));
+  for (const update of leftOut) onMissed?.({ container: update.container, cause: describeMiss(update) });
+  return updates.filter((update) => !leftOut.includes(update)).map(({ outcome }) => outcome);
+}
 
 /** Returns the outcomes that {@link deliver} would have if no container failed. Changes nothing. */
 export async function previewDelivery(
@@ -262,7 +285,6 @@ export async function previewDelivery(
     }
   };
   const updates = await readUpdates(session, request);
-  return selectOutcomes(
-    await Promise.all(updates.map(async (update) => ({ ...update, outcome: await preview(update) }))),
-  );
+  const previewed = await Promise.all(updates.map(async (update) => ({ ...update, outcome: await preview(update) })));
+  return selectOutcomes(previewed, request);
 }

@@ -22,8 +22,8 @@ const LEASES_PATH = '/zkd/config/deliveries';
 
 interface LeaseContext extends Pick<DeliveryRequest, 'engine' | 'signal'> {
   readonly session: ZooKeeperSession;
-  /** Called with a description of the process that this one has to wait for. */
-  readonly onWait: (holder: string) => void;
+  /** Called with a sentence about the process that this one has to wait for. */
+  readonly onWait: (message: string) => void;
   /** Called with a warning if the delivery has to wait for ZooKeeper. */
   readonly onDelay: (warning: string) => void;
 }
@@ -62,7 +62,8 @@ export class DeliveryLease {
     if (this.isUnreleased) await release();
     this.isUnreleased = true;
     try {
-      const lease = await acquireLease(session, base, signal, onWait);
+      const announceWait = (holder: string): void => onWait(`Waiting for another delivery of this file: ${holder}`);
+      const lease = await acquireLease(session, base, signal, announceWait);
       const isConsecutive = this.#lastLease !== undefined && isNextLease(this.#lastLease, lease);
       this.#lastLease = lease;
       const leased = bindToLease(clients, lease, { timeoutMs, signal, onDelay });

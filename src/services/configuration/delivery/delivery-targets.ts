@@ -31,7 +31,7 @@ export interface Target extends NamedTarget {
   readonly isOutOfService?: boolean;
   /** Whether the instance is not registered until it has the file. */
   readonly isHeld?: boolean;
-  /** Whether the container has exited or is in a crash loop. It gets the file after all running containers. */
+  /** Whether the container has exited, was never started or is in a crash loop. It gets the file last. */
   readonly isStopped?: boolean;
 }
 
@@ -153,20 +153,6 @@ export function findInstances(
   }
   const sorted = [...targets.values()].sort((a, b) => compare(a.container, b.container));
   return { targets: sorted, missing };
-}
-
-/** A container with the service's label that is left alone on purpose. */
-export interface SkippedContainer {
-  readonly container: string;
-  readonly cause: string;
-}
-
-/** Returns those of the skipped containers that are running. */
-export function listSkipped(skipped: ReadonlyMap<string, string>, { containers }: EngineView): SkippedContainer[] {
-  return containers.flatMap(({ id, name, state }) => {
-    const cause = skipped.get(id);
-    return state === 'running' && cause !== undefined ? { container: name, cause } : [];
-  });
 }
 
 const notRegisteredError = (service: string): ZkdError =>

@@ -8,14 +8,9 @@ import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js'
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { removeBackups } from './backup.js';
 import { versionOf } from './delivery-source.js';
-import {
-  compareFiles,
-  deliverIntoContainer,
-  listAsDelivered,
-  writeOrRestore,
-  type ContainerDelivery,
-  type ContainerOutcome,
-} from './into-container.js';
+import type { ContainerDelivery, ContainerOutcome } from './container-delivery.js';
+import { compareFiles, deliverIntoContainer, listAsDelivered } from './into-container.js';
+import { writeOrRestore } from './write-files.js';
 
 const UNCHECKED = 'it was not running, so zkd has not checked that it works with the new file';
 

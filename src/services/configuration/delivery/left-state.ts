@@ -1,8 +1,37 @@
-/** Describes a container whose delivery has lost its lease, and so can neither finish nor roll back. */
+/** Describes a container and its files after a delivery that could neither finish nor roll back. */
 import { describeState, type Engine } from '../../../engine/index.js';
+import { hasReason } from '../../../errors.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 import { readWithBackup, type FileWithBackup } from './backup.js';
-import type { ContainerDelivery } from './into-container.js';
+import type { ContainerDelivery } from './container-delivery.js';
 
+const UNKNOWN_STATE = 'zkd could not check which file the container has';
+
+/** Says in a clause which file the container has after `error`. Returns undefined if there is no such container. */
+export async function describeFileState(
+  engine: Engine,
+  delivery: ContainerDelivery,
+  error: unknown,
+): Promise<string | undefined> {
+  if (hasReason(error, 'unreachable')) return UNKNOWN_STATE;
+  const describe = async (): Promise<string | undefined> => {
+    const container = await engine.findContainer(delivery.container);
+    if (!container) return undefined;
+    const files = await Promise.all(delivery.paths.map((path) => readWithBackup(engine, container.id, path)));
+    const states = files.map((file) => `the container ${describeVersion(file, delivery)}`);
+    if (new Set(states).size === 1) return states[0];
+    return states.map((state, index) => `${state} (${delivery.paths[index]})`).join(', and ');
+  };
+  return describe().catch(ignoreError('The original error is reported', { fallback: UNKNOWN_STATE }));
+}
+
+function describeVersion({ current, unproven }: FileWithBackup, { content }: ContainerDelivery): string {
+  if (!current) return 'does not have the file';
+  if (!current.content.equals(content)) return 'has the old file';
+  return unproven.length > 0 ? 'has the new file, which zkd has not checked' : 'has the new file';
+}
+
+/** Returns sentences about a container whose delivery has lost its lease. */
 export async function describeLeftFiles(
   engine: Engine,
   delivery: ContainerDelivery,

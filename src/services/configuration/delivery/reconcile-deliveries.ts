@@ -41,8 +41,8 @@ export interface ReconcileContext extends SessionSource {
   readonly engine: Engine;
   /** Called for each container that has received a file or could not receive it. */
   readonly onContainer: (outcome: DeliveryOutcome) => void;
-  /** Called with a description of another process that is delivering the same file. */
-  readonly onWait: (holder: string) => void;
+  /** Called with a sentence about another process that is delivering the same file. */
+  readonly onWait: (message: string) => void;
   /** Called with a warning if a delivery has to wait for ZooKeeper. */
   readonly onDelay: (warning: string) => void;
   /** Called when nothing can be delivered, once for each reason until the problem is solved. */

@@ -58,12 +58,24 @@ export async function rollBack(
   const restoreError = await restoreOldFiles(engine, replacement);
   if (restoreError !== undefined) return reportFailure(engine, replacement, restoreError);
   const removeError = await removeNewFiles(engine, replacement);
+  const wasStopped = notified !== undefined && (await hasExited(engine, containerId));
   const notifyError = notified && (await notifyAgain(engine, containerId, notified));
   const errors = [removeError, notifyError].filter((error) => error !== undefined);
-  if (errors.length > 0) return reportFailure(engine, replacement, errors.join(', and '));
-  const summary = found.some(({ backup }) => backup) ? 'the old file was restored' : 'the new file was removed';
+  const hasOldFile = found.some(({ backup }) => backup);
+  const undone = hasOldFile ? 'the old file was restored' : 'the new file was removed';
+  if (errors.length > 0) {
+    const failure = await reportFailure(engine, replacement, errors.join(', and '));
+    const isUndone = hasOldFile || removeError === undefined;
+    return isUndone ? { ...failure, summary: `${undone}, but ${failure.summary}` } : failure;
+  }
+  const summary = wasStopped ? `${undone}, and the container was started again` : undone;
   const cleanupError = await discardBackups(engine, replacement);
   return { summary: cleanupError === undefined ? summary : `${summary}, but ${cleanupError}`, details: {} };
+}
+
+async function hasExited(engine: Engine, containerId: string): Promise<boolean> {
+  const container = await engine.findContainer(containerId).catch(ignoreError('The notification reports the error'));
+  return container?.state === 'exited';
 }
 
 /** Restores the old files of a container that has exited, which reads them at its next start. The backups remain. */

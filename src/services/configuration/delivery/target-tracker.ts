@@ -16,7 +16,6 @@ import type { SessionSource, ZooKeeperSession } from '../../../zookeeper/index.j
 import {
   findInstances,
   findNamedContainers,
-  listSkipped,
   type FoundTargets,
   type ServiceSelector,
   type TargetSelector,
@@ -24,6 +23,7 @@ import {
 import type { DeliverySpec } from './plan-delivery.js';
 import { RegistrationGate } from './registration-gate.js';
 import { findCandidates, listInstances } from './running-instances.js';
+import { describeSkips } from './skips.js';
 
 interface TrackerContext extends SessionSource {
   readonly engine: Engine;
@@ -125,7 +125,9 @@ export class TargetTracker {
     const registrations = joinContainers(this.#registry?.instances ?? [], view);
     const query = { root: this.#registryRoot, service: selector.service, registrations, states };
     const { candidates: found, skipped } = await findCandidates(session, query, local);
-    this.#onSkip?.(listSkipped(skipped, view));
+    const excluded = view.containers.filter(({ id, state }) => state === 'running' && skipped.has(id));
+    const paused = listInstances(selector.service, view, ['paused']);
+    this.#onSkip?.(describeSkips([...excluded, ...paused], skipped));
     const isKnown = (id: string): boolean =>
       found.length > 0 || registrations.some(({ container }) => container?.id === id);
     // Some running instances are unknown if this engine has no agent yet. An agent may start later, so check again.

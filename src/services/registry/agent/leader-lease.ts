@@ -26,6 +26,10 @@ export const AGENTS_PATH = '/zkd/agents';
 export const agentLeasePath = (engineId: string, root: string): string =>
   joinPath(joinPath(AGENTS_PATH, encodeName(engineId)), encodeName(root));
 
+/** Returns the path below which the rollouts, removals and single deliveries of a service queue for the lease. */
+export const serviceLeasePath = (engineId: string, service: string): string =>
+  `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`;
+
 /**
  * Describes this process, for the messages of processes that wait for it. This data does not affect the queue's order.
  */

@@ -1,9 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
-import {
-  deliverIntoContainer,
-  type ContainerDelivery,
-} from '../../../../src/services/configuration/delivery/into-container.js';
+import type { ContainerDelivery } from '../../../../src/services/configuration/delivery/container-delivery.js';
+import { deliverIntoContainer } from '../../../../src/services/configuration/delivery/into-container.js';
 import type { AttachedExecOptions, Engine } from '../../../../src/engine/index.js';
 import { EngineApiError } from '../../../../src/engine/docker/errors.js';
 import { ZkdError } from '../../../../src/errors.js';
@@ -174,7 +172,7 @@ describe('a file for a container', () => {
       throw new EngineApiError(400, 'exec format error');
     };
     expect((await failureOf(deliver({ after: { kind: 'restart' } }))).message).toMatch(
-      /exec format error.*; the old file was restored$/,
+      /exec format error.*; the old file was restored, and the container was started again$/,
     );
     expect(engine.container('app').state).toBe('running');
   });

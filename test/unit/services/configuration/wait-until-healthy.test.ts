@@ -57,7 +57,7 @@ describe('a container that was notified of a new file', () => {
 
   it('fails if it exits, crashes or is removed', () => {
     expect(evaluate({}, { state: 'exited', exitCode: 3 })).toEqual({
-      problem: 'it is not running (exited, exit code 3)',
+      problem: 'it exited with code 3',
     });
     expect(evaluate({ restarts: 2 }, { restarts: 2 })).toBe('healthy');
     const crashes = { problem: 'it has exited, and the engine has restarted it' };

@@ -1,0 +1,153 @@
+/**
+ * Tells a crash from a stop or a removal by somebody else. A container's state cannot do that, and a container of
+ * `docker run --rm` has none after its exit, so the evidence is in the engine's events.
+ */
+import { constants } from 'node:os';
+import type { ContainerDetails, Engine, EngineEvent } from '../../../engine/index.js';
+import { hasCode, hasReason, ZkdError } from '../../../errors.js';
+import { waitUntil } from '../../../runtime/async/retry-until.js';
+import { KILLED_EXIT_CODE } from '../../../runtime/stop-codes.js';
+import type { AfterDelivery } from './after-delivery.js';
+
+const POLL_INTERVAL_MS = 100;
+/** The numbers of SIGQUIT, SIGKILL and SIGTERM, as the engine's events report them. */
+const STOP_SIGNALS = ['3', '9', '15'];
+/** How long the engine may need to report an exit, or to start or remove a container that has exited. */
+const STATE_CHANGE = { timeoutMs: 3000, intervalMs: POLL_INTERVAL_MS };
+/** How long to look for a crash or a removal after something else has failed. */
+const EXIT_DELAY_MS = 500;
+/** How long a container may still appear to run after somebody has killed it. */
+const KILL_DELAY_MS = 2000;
+
+/** The time from `startedAt`, which is a value of `performance.now()`, until now. */
+interface Period {
+  readonly startedAt: number;
+  readonly signal: AbortSignal;
+}
+
+export interface Crash {
+  /** Null if the engine no longer has the event. */
+  readonly exitCode: number | null;
+  readonly outOfMemory: boolean;
+}
+
+export const isGone = (error: unknown): boolean => hasReason(error, 'not-running', 'no-such-container');
+
+export const stoppedError = (): ZkdError =>
+  new ZkdError('conflict', 'it was stopped', { details: { reason: 'not-running' } });
+
+export function describeExit({ exitCode, outOfMemory }: Crash): string {
+  const exit = exitCode === null ? 'it exited' : `it exited with code ${exitCode}`;
+  return outOfMemory ? `${exit} (out of memory)` : exit;
+}
+
+/** Whether the container is gone or being removed. The engine kills its processes before it reports the removal. */
+export async function isRemoved(engine: Engine, { id, autoRemove }: ContainerDetails): Promise<boolean> {
+  let current: ContainerDetails | undefined;
+  const isBeingRemoved = async (): Promise<boolean> => {
+    current = await engine.findContainer(id);
+    return !current || current.state === 'removing' || current.state === 'dead';
+  };
+  if (await waitUntil(isBeingRemoved, { ...STATE_CHANGE, timeoutMs: EXIT_DELAY_MS })) return true;
+  return autoRemove === true && current?.state === 'exited' && waitUntil(isBeingRemoved, STATE_CHANGE);
+}
+
+/**
+ * Runs `wait`. If it fails because someone stopped the container, rejects with the reason `not-running` instead, since
+ * the new file did not cause the failure. If someone restarted the container, it waits again.
+ */
+export async function detectExternalStop(
+  engine: Engine,
+  { containerId, signal }: { readonly containerId: string; readonly signal: AbortSignal },
+  wait: () => Promise<void>,
+): Promise<void> {
+  const startedAt = performance.now();
+  await wait().catch(async (error: unknown) => {
+    if (!hasReason(error, 'unwell') && !hasCode(error, 'timeout')) throw error;
+    const stop = await findStop(engine, containerId, { startedAt, signal });
+    if (!stop) throw error;
+    const hasStartedAgain = async (): Promise<boolean> => {
+      const current = await engine.findContainer(containerId);
+      return Date.parse(current?.startedAt ?? '') >= Date.parse(stop.time);
+    };
+    if (!(await waitUntil(hasStartedAgain, { ...STATE_CHANGE, signal }))) throw stoppedError();
+    await detectExternalStop(engine, { containerId, signal }, wait);
+  });
+}
+
+/** Runs a command in the container. If it fails and the program has crashed, rejects with the reason `unwell`. */
+export async function detectCrash<T>(
+  engine: Engine,
+  before: ContainerDetails,
+  signal: AbortSignal,
+  runCommand: () => Promise<T>,
+): Promise<T> {
+  const startedAt = performance.now();
+  return runCommand().catch(async (error: unknown) => {
+    if (!hasCode(error, 'failure')) throw error;
+    const hasExited = async (): Promise<boolean> => {
+      const current = await engine.findContainer(before.id);
+      return current?.state === 'exited' || current?.state === 'restarting' || current?.startedAt !== before.startedAt;
+    };
+    // The engine kills a command whose container has exited.
+    const wasKilled = error instanceof ZkdError && error.details['exitCode'] === KILLED_EXIT_CODE;
+    const timeoutMs = wasKilled ? STATE_CHANGE.timeoutMs : EXIT_DELAY_MS;
+    if (!(await waitUntil(hasExited, { ...STATE_CHANGE, timeoutMs }))) throw error;
+    if (await findStop(engine, before.id, { startedAt, signal })) throw stoppedError();
+    throw new ZkdError('failure', 'it crashed during its --exec command', {
+      cause: error,
+      details: { reason: 'unwell' },
+    });
+  });
+}
+
+/**
+ * Explains why a container no longer runs. Returns undefined if somebody has stopped or removed it since `startedAt`.
+ * The signal and the restart of `after` are zkd's own, so they do not count.
+ */
+export async function findCrash(
+  engine: Engine,
+  containerId: string,
+  after: AfterDelivery,
+  startedAt: number,
+): Promise<Crash | undefined> {
+  // The engine may report a stop only just before the end of the removal.
+  const isSettled = async (): Promise<boolean> => (await engine.findContainer(containerId))?.state !== 'removing';
+  await waitUntil(isSettled, STATE_CHANGE);
+  // The query ends by itself, and its result is needed after an interruption too.
+  const period = { startedAt: startedAt - KILL_DELAY_MS, signal: new AbortController().signal };
+  const events = await readEvents(engine, containerId, period);
+  const lastRun = events.slice(events.findLastIndex(({ action }) => action === 'start') + 1);
+  if (lastRun.some((event) => isStop(event) && !isOwnSignal(event, after))) return undefined;
+  const exitCode = lastRun.find(({ action }) => action === 'die')?.attributes['exitCode'];
+  return {
+    exitCode: exitCode === undefined ? null : Number(exitCode),
+    outOfMemory: lastRun.some(({ action }) => action === 'oom'),
+  };
+}
+
+const isStop = ({ action, attributes }: EngineEvent): boolean =>
+  action === 'stop' || (action === 'kill' && STOP_SIGNALS.includes(attributes['signal'] ?? ''));
+
+function isOwnSignal({ action, attributes }: EngineEvent, after: AfterDelivery): boolean {
+  if (action !== 'kill' || after.kind !== 'signal') return false;
+  const numbers: Readonly<Record<string, number | undefined>> = constants.signals;
+  return Number(attributes['signal']) === numbers[`SIG${after.signal}`];
+}
+
+/** Finds the last attempt to stop the container within the period. */
+async function findStop(engine: Engine, containerId: string, period: Period): Promise<EngineEvent | undefined> {
+  const events = await readEvents(engine, containerId, period);
+  return events.findLast(isStop);
+}
+
+async function readEvents(engine: Engine, containerId: string, { startedAt, signal }: Period): Promise<EngineEvent[]> {
+  const waitedMs = Math.floor(performance.now() - startedAt);
+  const nowMs = await engine.readClock();
+  const range = { since: new Date(nowMs + 1 - waitedMs).toISOString(), until: new Date(nowMs).toISOString() };
+  const events: EngineEvent[] = [];
+  for await (const event of engine.events({ labels: {}, signal, ...range })) {
+    if (event.id === containerId) events.push(event);
+  }
+  return events;
+}

@@ -1,0 +1,158 @@
+/** Tries new files in one running container, and restores the old ones if the container fails with them. */
+import type { ContainerDetails, Engine } from '../../../engine/index.js';
+import { hasCode, hasReason, messageOf, ZkdError } from '../../../errors.js';
+import { notifyProgram } from './after-delivery.js';
+import { createBackupEntry, isSameFile, removeBackups } from './backup.js';
+import type { ContainerDelivery, FileComparison, FileFailure } from './container-delivery.js';
+import {
+  describeExit,
+  detectCrash,
+  detectExternalStop,
+  findCrash,
+  isGone,
+  isRemoved,
+  stoppedError,
+  type Crash,
+} from './container-exits.js';
+import { versionOf } from './delivery-source.js';
+import type { RestartDrain } from './restart-drain.js';
+import { restoreAfterExit, rollBack, type FileReplacement, type RollbackReport } from './rollback.js';
+import { waitUntilHealthy } from './wait-until-healthy.js';
+import { writeOrRestore } from './write-files.js';
+
+type DrainedDelivery = ContainerDelivery & { readonly drain: RestartDrain | undefined };
+
+interface Attempt {
+  readonly engine: Engine;
+  /** The container before it got the files. */
+  readonly container: ContainerDetails;
+  readonly delivery: DrainedDelivery;
+  readonly comparison: FileComparison;
+  readonly replacement: FileReplacement;
+  /** A value of `performance.now()`. */
+  readonly startedAt: number;
+}
+
+interface Failure {
+  readonly error: unknown;
+  readonly kind: FileFailure['kind'];
+}
+
+const NOT_RESTORED: RollbackReport = { summary: 'the old file could not be restored', details: {} };
+const ALREADY_HAD_FILE: RollbackReport = {
+  summary: 'nothing was rolled back, because the container already had this file',
+  details: {},
+};
+
+/** Writes the files, notifies the program, and waits until it works. Returns a warning, if there is one. */
+export async function replaceFiles(
+  engine: Engine,
+  container: ContainerDetails,
+  delivery: DrainedDelivery,
+  comparison: FileComparison,
+): Promise<string | undefined> {
+  const { found, desired, areFilesCurrent, isUnfinished } = comparison;
+  const version = versionOf(delivery.content);
+  const hasBackups = !areFilesCurrent && delivery.after.kind !== 'nothing';
+  const replacement: FileReplacement = { containerId: container.id, found, version, hasBackups };
+  const attempt: Attempt = { engine, container, delivery, comparison, replacement, startedAt: performance.now() };
+  const backups = hasBackups ? found.map((file) => createBackupEntry(file, version)) : [];
+  if (!areFilesCurrent) await writeOrRestore(engine, [...backups, ...desired], replacement);
+  const warning = await notify(attempt).catch((error: unknown) => {
+    const kind = hasReason(error, 'unwell') ? 'unhealthy' : 'notification';
+    return undoAndReject(attempt, { error, kind });
+  });
+  await waitUntilServing(attempt).catch((error: unknown) => undoAndReject(attempt, { error, kind: 'unhealthy' }));
+  if (isUnfinished || hasBackups) await removeBackups(engine, container.id, delivery.paths);
+  return warning;
+}
+
+function notify({ engine, container, delivery }: Attempt): Promise<string | undefined> {
+  const { after, timeoutMs, isSecret, signal } = delivery;
+  const send = (): Promise<string | undefined> => notifyProgram(engine, container, after, { timeoutMs, isSecret });
+  return after.kind === 'command' ? detectCrash(engine, container, signal, send) : send();
+}
+
+function waitUntilServing({ engine, container, delivery, comparison }: Attempt): Promise<void> {
+  const { after, isCanary, isOutOfService, isServiceInstance, signal } = delivery;
+  const wait = async (): Promise<void> => {
+    if (after.kind !== 'nothing' && (comparison.isUnfinished || isCanary || !isOutOfService))
+      await waitUntilHealthy(engine, { container, wasRestarted: after.kind === 'restart' }, delivery);
+    // The health checks of the load balancers may reject the new file, too.
+    await delivery.drain?.undrain();
+  };
+  return isServiceInstance ? detectExternalStop(engine, { containerId: container.id, signal }, wait) : wait();
+}
+
+/** Restores the old files if the new ones may have caused the failure, and rejects in any case. */
+async function undoAndReject(attempt: Attempt, failure: Failure): Promise<never> {
+  const { engine, container, delivery, replacement } = attempt;
+  const { error } = failure;
+  if (isOutageOrAbort(error, delivery.signal)) throw error;
+  // A rollback must not start a container that the engine is about to remove.
+  if (isGone(error) || (await isAboutToBeRemoved(engine, container))) await rejectIfRemoved(attempt, failure);
+  if (!isGone(error)) return rollBackAndReject(attempt, failure);
+  const crash = await findCrashBeforeNotification(attempt);
+  if (crash) return rollBackAndReject(attempt, { error: crashError(describeExit(crash)), kind: 'unhealthy' });
+  // The next container may reject the file, so a stopped one must not start with it. Its backup stays in any case.
+  if (delivery.isUnverified && hasReason(error, 'not-running')) await restoreAfterExit(engine, replacement);
+  throw error;
+}
+
+/** After an abort, a failure with another cause is still rolled back. */
+function isOutageOrAbort(error: unknown, signal: AbortSignal): boolean {
+  if (hasCode(error, 'zookeeper-unavailable') || hasReason(error, 'unreachable', 'lease-lost')) return true;
+  return signal.aborted && error === signal.reason;
+}
+
+async function isAboutToBeRemoved(engine: Engine, { id, autoRemove }: ContainerDetails): Promise<boolean> {
+  if (autoRemove !== true) return false;
+  const current = await engine.findContainer(id);
+  return current?.state !== 'running' && current?.state !== 'paused';
+}
+
+/** A program that watches its file can crash before it is notified. */
+async function findCrashBeforeNotification(attempt: Attempt): Promise<Crash | undefined> {
+  const { engine, container, delivery, replacement, startedAt } = attempt;
+  const current = replacement.hasBackups ? await engine.findContainer(container.id) : undefined;
+  if (current?.state !== 'exited') return undefined;
+  return findCrash(engine, container.id, delivery.after, startedAt);
+}
+
+async function rollBackAndReject(attempt: Attempt, failure: Failure): Promise<never> {
+  const { engine, delivery, comparison, replacement } = attempt;
+  const { after } = delivery;
+  reportFailure(attempt, failure);
+  const hadSameFiles = comparison.found.every(({ backup }, index) => isSameFile(backup, comparison.desired[index]));
+  // A restart counts as a notification even if the container does not start again.
+  const isNotified = failure.kind === 'unhealthy' || after.kind === 'restart';
+  const report = hadSameFiles ? ALREADY_HAD_FILE : await rollBack(engine, replacement, isNotified ? after : undefined);
+  await rejectIfRemoved(attempt, failure);
+  throw failedWithFileError(failure.error, report);
+}
+
+/** Rejects if the container no longer exists. That is a failure, unless somebody else has stopped or removed it. */
+async function rejectIfRemoved(attempt: Attempt, { kind }: Failure): Promise<void> {
+  const { engine, container, delivery, startedAt } = attempt;
+  if (!(await isRemoved(engine, container))) return;
+  // The events of a restart are those of a stop. Docker 20.10 sometimes removes such a container between the two steps.
+  if (container.autoRemove === true && delivery.after.kind === 'restart' && kind === 'notification')
+    throw failedWithFileError('it was started with --rm, and was removed during its restart', NOT_RESTORED);
+  const crash = await findCrash(engine, container.id, delivery.after, startedAt);
+  if (!crash) throw stoppedError();
+  const error = crashError(`${describeExit(crash)}, and was then removed`);
+  reportFailure(attempt, { error, kind: 'unhealthy' });
+  throw failedWithFileError(error, NOT_RESTORED);
+}
+
+function reportFailure({ container, delivery, comparison }: Attempt, failure: Failure): void {
+  delivery.onFailure?.({ container, found: comparison.found, ...failure });
+}
+
+const crashError = (message: string): ZkdError => new ZkdError('failure', message, { details: { reason: 'unwell' } });
+
+const failedWithFileError = (cause: unknown, { summary, details }: RollbackReport): ZkdError =>
+  new ZkdError('failure', `${messageOf(cause)}; ${summary}`, {
+    cause,
+    details: { ...details, reason: 'failed-with-file' },
+  });

@@ -1,0 +1,131 @@
+/**
+ * Delivers a file to a service once, and accounts for all of its containers on this engine. Each has an outcome or is
+ * reported as skipped, even if it has appeared or disappeared during the delivery.
+ */
+import type { ContainerSummary } from '../../../engine/index.js';
+import { classifyContainer, describeContainerState, viewEngine, type Clients } from '../../registry/index.js';
+import { hasFile, type DeliveryOutcome, type DeliveryRequest } from './container-update.js';
+import type { ServiceSelector, Target } from './delivery-targets.js';
+import { GuardedDelivery } from './guarded-delivery.js';
+import { planDelivery, type DeliveryContext, type DeliverySpec } from './plan-delivery.js';
+import { findServiceTargets, type ServiceTargets } from './service-targets.js';
+import type { Skip } from './skips.js';
+
+export interface DeliveryResult {
+  readonly version: string;
+  readonly outcomes: readonly DeliveryOutcome[];
+}
+
+type ServiceSpec = DeliverySpec & { readonly selector: ServiceSelector };
+
+interface Snapshot extends ServiceTargets {
+  readonly containers: readonly ContainerSummary[];
+}
+
+/** Plans and runs the delivery. The caller must hold its lease. Rejects like `planDelivery` and `deliver`. */
+export async function deliverToService(
+  clients: Clients,
+  spec: ServiceSpec,
+  context: DeliveryContext,
+): Promise<DeliveryResult> {
+  let skips: readonly Skip[] = [];
+  const onSkip = (found: readonly Skip[]): void => {
+    skips = found;
+    spec.onSkip?.(found);
+  };
+  const plan = await planDelivery(clients.session, clients.engine, { ...spec, onSkip }, context);
+  context.signal.throwIfAborted();
+  const outcomes = await new ServiceDelivery(clients, spec, context, plan).run(skips);
+  return { version: plan.content.version, outcomes };
+}
+
+class ServiceDelivery {
+  /** The latest outcome of each container, by name. */
+  readonly #outcomes = new Map<string, DeliveryOutcome>();
+  /** The targets that could not get the file in their turn, by name. */
+  readonly #missed = new Map<string, Skip>();
+  /** The ids of the containers that have the file, with its version. */
+  readonly #received = new Map<string, string>();
+
+  constructor(
+    private readonly clients: Clients,
+    private readonly spec: ServiceSpec,
+    private readonly context: DeliveryContext,
+    private readonly plan: DeliveryRequest,
+  ) {}
+
+  async run(plannedSkips: readonly Skip[]): Promise<DeliveryOutcome[]> {
+    let snapshot = await this.#deliverAndList(this.plan.targets);
+    // There is only one more round, so that a stream of new containers cannot keep the command running.
+    if (snapshot && this.#selectLatecomers(snapshot).length > 0)
+      snapshot = await this.#deliverAndList(snapshot.targets);
+    if (snapshot) this.#warnAboutStopped(snapshot);
+    const skips = snapshot ? this.#selectSkips(snapshot) : plannedSkips;
+    const missed = [...this.#missed.values()].filter(({ container }) => !skips.some(isAbout(container)));
+    this.spec.onSkip?.([...skips, ...missed]);
+    return [...this.#outcomes.values()];
+  }
+
+  /** Runs one round. Unless that has failed, returns the service's containers afterwards. */
+  async #deliverAndList(targets: readonly Target[]): Promise<Snapshot | undefined> {
+    const { session, engine } = this.clients;
+    const isNews = ({ container, outcome }: DeliveryOutcome): boolean =>
+      outcome === 'delivered' || outcome === 'failed' || !this.#outcomes.has(container);
+    const outcomes = await new GuardedDelivery().deliver(session, engine, {
+      ...this.plan,
+      targets,
+      appliedVersions: this.#received,
+      onContainer: (outcome) => {
+        if (isNews(outcome)) this.context.onContainer(outcome);
+      },
+      onMissed: (skip) => this.#missed.set(skip.container, skip),
+    });
+    for (const outcome of outcomes.filter(isNews)) this.#outcomes.set(outcome.container, outcome);
+    for (const { container } of outcomes) this.#missed.delete(container);
+    return outcomes.every(hasFile) ? this.#takeSnapshot() : undefined;
+  }
+
+  async #takeSnapshot(): Promise<Snapshot> {
+    const { session, engine } = this.clients;
+    const { selector, roots, identify } = this.spec;
+    const view = await viewEngine(engine);
+    const local = { engine, view, identity: await identify?.() };
+    const found = await findServiceTargets(session, selector, roots.registry, local);
+    return { ...found, containers: view.containers };
+  }
+
+  #hasReceived(name: string, { containers }: Snapshot): boolean {
+    return containers.some((container) => container.name === name && this.#received.has(container.id));
+  }
+
+  /** Selects the targets that were created, replaced or started again after their turn would have been. */
+  #selectLatecomers(snapshot: Snapshot): Target[] {
+    const withoutFile = snapshot.targets.filter(({ container }) => !this.#hasReceived(container, snapshot));
+    return withoutFile.filter(({ container, isStopped }) => !isStopped || !this.#missed.has(container));
+  }
+
+  #selectSkips(snapshot: Snapshot): Skip[] {
+    const latecomers = this.#selectLatecomers(snapshot).map(({ container }) => ({
+      container,
+      cause: 'it was created or started during the delivery',
+      remedy: 'To update it, run the same command again',
+    }));
+    const others = snapshot.skips.filter(({ container }) => !this.#hasReceived(container, snapshot));
+    return [...others, ...latecomers];
+  }
+
+  /** A program can crash later than its check has lasted. */
+  #warnAboutStopped({ containers }: Snapshot): void {
+    for (const { container: name, outcome, warning } of this.#outcomes.values()) {
+      const container = containers.find((candidate) => candidate.name === name);
+      if (outcome !== 'delivered' || warning !== null || container?.state === 'running') continue;
+      const state = describeContainerState(classifyContainer(container));
+      this.context.onWarning(`${name} has received the file, but ${state}`);
+    }
+  }
+}
+
+const isAbout =
+  (name: string) =>
+  ({ container }: Skip): boolean =>
+    container === name;

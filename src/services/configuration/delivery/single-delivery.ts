@@ -1,0 +1,89 @@
+/**
+ * Plans `config sync` without `--watch`. Such a delivery takes turns with the rollouts of its service, because a
+ * rollout could copy the previous file to a container that the delivery does not know. A watcher must not do that: it
+ * updates new containers by itself, and a rollout waits for that.
+ */
+import { hasCode, messageOf } from '../../../errors.js';
+import { acquireLease, serviceLeasePath, type Clients } from '../../registry/index.js';
+import type { DeliveryOutcome, DeliveryRequest } from './container-update.js';
+import { previewDelivery } from './deliver.js';
+import { DeliveryLease } from './delivery-lease.js';
+import { GuardedDelivery } from './guarded-delivery.js';
+import { planDelivery, type DeliveryContext, type DeliverySpec } from './plan-delivery.js';
+import { deliverToService, type DeliveryResult } from './service-delivery.js';
+import type { Skip } from './skips.js';
+
+export interface SingleDeliveryContext extends DeliveryContext {
+  /** Called with a sentence about the process that this one has to wait for. */
+  readonly onWait: (message: string) => void;
+  /** Called when containers may start to change. After an abort, the caller must wait for `work` to settle. */
+  readonly onStart: (work: Promise<unknown>) => void;
+}
+
+export interface SingleDelivery {
+  /** Returns the outcomes that are expected if no container fails, and changes nothing. */
+  readonly preview: () => Promise<DeliveryResult>;
+  readonly apply: () => Promise<DeliveryResult>;
+}
+
+/** Changes nothing, and rejects like `planDelivery`. */
+export async function planSingleDelivery(
+  clients: Clients,
+  spec: DeliverySpec,
+  context: SingleDeliveryContext,
+): Promise<SingleDelivery> {
+  const { session, engine } = clients;
+  const { selector } = spec;
+  const warnings: string[] = [];
+  let skips: readonly Skip[] = [];
+  const onSkip = (found: readonly Skip[]): void => {
+    skips = found;
+    spec.onSkip?.(found);
+  };
+  const onWarning = (warning: string): void => void warnings.push(warning);
+  const plan = await planDelivery(session, engine, { ...spec, onSkip }, { ...context, onWarning });
+  const resultOf = (outcomes: readonly DeliveryOutcome[]): DeliveryResult => ({
+    version: plan.content.version,
+    outcomes,
+  });
+  const start = <T>(work: Promise<T>): Promise<T> => {
+    context.onStart(work);
+    return work;
+  };
+  return {
+    async preview() {
+      for (const warning of warnings) context.onWarning(warning);
+      const onMissed = (skip: Skip): void => onSkip([...skips, skip]);
+      return resultOf(await previewDelivery(session, engine, { ...plan, onMissed }));
+    },
+    async apply() {
+      const { signal, onWait } = context;
+      signal.throwIfAborted();
+      if (selector.kind === 'named') return resultOf(await start(new GuardedDelivery().deliver(session, engine, plan)));
+      // With the leases in the other order, a watcher could not serve the rollout that this process waits for.
+      await awaitServiceLease(clients, selector.service, plan, context);
+      const lease = { session, engine: plan.engine, signal, onWait, onDelay: context.onWarning };
+      // The plan is outdated, because the holders of the leases may have changed the containers and their files.
+      const deliver = (turn: Clients): Promise<DeliveryResult> =>
+        start(deliverToService(turn, { ...spec, selector }, context));
+      return new DeliveryLease(spec, engine).run(lease, deliver);
+    },
+  };
+}
+
+/** Waits for the lease of rollouts and removals, which ends with the session. */
+async function awaitServiceLease(
+  { session }: Clients,
+  service: string,
+  plan: DeliveryRequest,
+  { signal, onWait, onWarning }: SingleDeliveryContext,
+): Promise<void> {
+  const announceWait = (holder: string): void => onWait(`Waiting for another delivery, rollout or removal: ${holder}`);
+  try {
+    await acquireLease(session, serviceLeasePath(plan.engine.id, service), signal, announceWait);
+  } catch (error) {
+    // A user who may deliver files does not need the permission for rollouts.
+    if (!hasCode(error, 'denied')) throw error;
+    onWarning(`The delivery cannot keep a rollout of "${service}" from running at the same time: ${messageOf(error)}`);
+  }
+}

@@ -1,0 +1,31 @@
+/** Says why a container of a service does not get a delivered file. Pure. */
+import type { ContainerState, ContainerSummary } from '../../../engine/index.js';
+
+/** A container of the service that does not get the file. */
+export interface SkippedContainer {
+  readonly container: string;
+  readonly cause: string;
+}
+
+export interface Skip extends SkippedContainer {
+  /** A sentence that tells the user how to give the file to this container. */
+  readonly remedy?: string;
+}
+
+const CAUSE_BY_STATE: Readonly<Partial<Record<ContainerState, string>>> = {
+  paused: 'it is paused',
+  removing: 'it is being removed',
+  dead: 'the engine has failed to remove it',
+};
+
+const UNKNOWN_OWNER = 'no agent of this engine has used the registry, so the container may belong to another ZooKeeper';
+const USE_TARGET = 'To include it, use --target';
+
+/** Describes containers that are no targets. `excluded` has the causes of the agent's rules, by container id. */
+export function describeSkips(containers: readonly ContainerSummary[], excluded: ReadonlyMap<string, string>): Skip[] {
+  return containers.map(({ id, name, state }) => {
+    const cause = excluded.get(id) ?? CAUSE_BY_STATE[state] ?? UNKNOWN_OWNER;
+    // A container that is named as a target has to run.
+    return { container: name, cause, ...(state === 'running' && { remedy: USE_TARGET }) };
+  });
+}

@@ -1,0 +1,32 @@
+/** Writes delivered files into a container, and explains why that has failed. */
+import type { Engine, FileEntry } from '../../../engine/index.js';
+import { hasReason, messageOf, ZkdError } from '../../../errors.js';
+import { isGone } from './container-exits.js';
+import { undoFailedWrite, type FileReplacement } from './rollback.js';
+
+/** Writes the files in the given order, so backups must come first. Restores the old files if that fails. */
+export async function writeOrRestore(
+  engine: Engine,
+  files: readonly FileEntry[],
+  replacement: FileReplacement,
+): Promise<void> {
+  try {
+    await engine.writeFiles(replacement.containerId, files);
+  } catch (error) {
+    if (isGone(error) || hasReason(error, 'unreachable', 'lease-lost')) throw error;
+    const message = messageOf(error);
+    const reason = WRITE_FAILURES.find(([text]) => text.test(message))?.[1] ?? message;
+    // The engine removes the old file before it writes the new one, so a full disk can leave neither.
+    const problem = await undoFailedWrite(engine, replacement);
+    if (!problem) throw new ZkdError('failure', reason, { cause: error });
+    throw new ZkdError('failure', `${reason}; ${problem.summary}`, { cause: error, details: problem.details });
+  }
+}
+
+/** Patterns for Docker's write errors, each with zkd's explanation. */
+const WRITE_FAILURES: readonly (readonly [RegExp, string])[] = [
+  [/read-only/i, 'the file system at that path is read-only: mount a writable volume'],
+  [/device or resource busy/i, 'the file is a mount point and cannot be replaced: mount its folder instead'],
+  [/cannot overwrite directory/i, 'a folder with that name exists'],
+  [/could not find the file|no such file/i, 'the parent folder does not exist'],
+];

@@ -1,0 +1,126 @@
+/** `config sync --service` names each container that does not get the file, and each file that a failure has left. */
+import { describe, expect, it } from 'vitest';
+import { digestId, parseAcl } from '../../../src/zookeeper/index.js';
+import { env, fileOf, PATH, sync, useConfigDelivery, world, worldOf } from '../../support/fixtures/config-delivery.js';
+import { useQuickTime } from '../../support/run/quick-time.js';
+import { runJson } from '../../support/run-command.js';
+
+useQuickTime({ maxJumpMs: 100 });
+useConfigDelivery();
+
+const SERVICE = ['app', '--service', 'web', '--path', PATH];
+const syncJson = (...flags: string[]) => runJson('config:sync', [...SERVICE, ...flags], worldOf(), env());
+
+/** Calls `action` whenever the command "reload" runs in a container. */
+function onReload(action: (name: string) => unknown): void {
+  world.engine.onExec = async ({ name }, { command }) => {
+    if (command.includes('reload')) await action(name);
+    return {};
+  };
+}
+
+async function deliverAndChange(): Promise<void> {
+  await sync(SERVICE);
+  world.znodes.put('/config/app/color', { data: 'red' });
+}
+
+describe('a container that does not get the file', () => {
+  it('is named if only an earlier delivery links it to the service', async () => {
+    await deliverAndChange();
+    await world.engine.stopContainer('web-3');
+    world.znodes.remove('/docker/web/web-3');
+    for (const flags of [['--dry-run'], []]) {
+      const { exitCode, document, stderr } = await syncJson(...flags);
+      expect({ exitCode, document }).toMatchObject({ exitCode: 0, document: { skipped: [{ container: 'web-3' }] } });
+      expect(stderr).toContain('web-3 is skipped, because it is not registered');
+    }
+  });
+
+  it('is named if no agent has used the registry, and can be included as suggested', async () => {
+    const spec = { name: 'web-4', image: 'web:1', labels: { 'zkd.service': 'web' } };
+    await world.engine.startContainer(await world.engine.createContainer(spec));
+    const { stdout, stderr } = await sync(SERVICE);
+    expect(stderr).toMatch(/web-4 is skipped, because no agent .* use --target/);
+    expect(stdout).toContain('Updated 3 of 3 containers, and skipped 1 more');
+    await sync(['app', '--target', `web-4:${PATH}`]);
+    expect(fileOf('web-4')).toBe('COLOR=blue\n');
+  });
+
+  it('is named if it appears after the second round', async () => {
+    onReload((name) => {
+      const number = Number(name.split('-')[1]);
+      return number >= 3 && world.serve('web', `web-${number + 1}`);
+    });
+    const { exitCode, document } = await syncJson('--exec', 'reload');
+    const containers = [1, 2, 3, 4].map((number) => ({ container: `web-${number}`, outcome: 'delivered' }));
+    expect({ exitCode, document }).toMatchObject({
+      exitCode: 0,
+      document: { containers, skipped: [{ container: 'web-5' }] },
+    });
+  });
+});
+
+it('a container that is replaced after its turn gets the file too', async () => {
+  onReload(async (name) => {
+    if (name !== 'web-3') return;
+    await world.engine.removeContainer('web-1', { force: true });
+    world.znodes.remove('/docker/web/web-1');
+    await world.serve('web', 'web-1');
+  });
+  const { exitCode, stdout, stderr } = await sync([...SERVICE, '--exec', 'reload']);
+  expect([exitCode, fileOf('web-1')], stderr).toEqual([0, 'COLOR=blue\n']);
+  expect(stdout).not.toContain('already has');
+});
+
+it('a container that crashes after its check causes a warning', async () => {
+  onReload((name) => name === 'web-3' && world.engine.exit('web-1', 1));
+  expect((await sync([...SERVICE, '--exec', 'reload'])).stderr).toContain(
+    'web-1 has received the file, but it is not running',
+  );
+});
+
+it('a program that crashes as soon as its file is written stops the delivery', async () => {
+  await deliverAndChange();
+  const { engine } = world;
+  const writeFiles = engine.writeFiles.bind(engine);
+  engine.writeFiles = async (id, files) => {
+    await writeFiles(id, files);
+    if (files.some(({ path, content }) => path === PATH && String(content).includes('red'))) engine.exit(id, 1);
+  };
+  expect(await sync([...SERVICE, '--signal', 'HUP'])).toMatchObject({ exitCode: 9 });
+  for (const name of ['web-1', 'web-2', 'web-3'])
+    expect([engine.container(name).state, fileOf(name)]).toEqual(['running', 'COLOR=blue\n']);
+});
+
+it('a user without the permission for rollouts can deliver, and is warned', async () => {
+  world.znodes.put('/zkd/rollouts', { acl: parseAcl(`digest:${digestId('alice:pass')}:cdrwa`) });
+  const { exitCode, stderr } = await sync(SERVICE);
+  expect([exitCode, fileOf('web-1')], stderr).toEqual([0, 'COLOR=blue\n']);
+  expect(stderr).toContain('cannot keep a rollout of "web" from running');
+});
+
+describe('the message after a failure', () => {
+  it('says that the old file is there if the write has failed', async () => {
+    await deliverAndChange();
+    world.engine.failNext('writeFiles', new Error('no space left on device'));
+    expect((await sync(SERVICE)).stderr).toMatch(/no space left on device.*; the container has the old file/);
+  });
+
+  it('says that the new file is there if only its record is missing', async () => {
+    await deliverAndChange();
+    onReload(() => world.znodes.failNext('set', 'no-auth'));
+    expect((await sync([...SERVICE, '--exec', 'reload'])).stderr).toMatch(/; the container has the new file$/m);
+  });
+
+  it('says that the old file is back if only the second notification has failed', async () => {
+    await deliverAndChange();
+    world.engine.onExec = ({ name }, { command }) => {
+      if (!command.includes('reload')) return {};
+      if (fileOf(name)?.includes('blue')) return { exitCode: 1 };
+      world.engine.container(name).restarts += 1;
+      return {};
+    };
+    const { stderr } = await sync([...SERVICE, '--exec', 'reload']);
+    expect(stderr).toContain('the old file was restored, but the rollback failed');
+  });
+});
