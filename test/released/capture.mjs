@@ -55,6 +55,7 @@ import {
 import { captureSecure, LONG_LIFETIMES } from './capture/secure.mjs';
 import {
   captureDetachedAgent,
+  captureFilteredAgent,
   captureTemporaryService,
   captureRemoteRun,
   captureRollout,
@@ -102,6 +103,7 @@ try {
   await captureRemoteRun();
   await captureTerm();
   await captureDetachedAgent();
+  await captureFilteredAgent();
   await session.close();
   await saveSamples();
 } finally {

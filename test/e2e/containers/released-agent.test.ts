@@ -18,22 +18,29 @@ interface AgentSample {
 
 const ensembles = useEnsembles();
 
-it.each(releasesSince('v9'))('a detached agent of %s is kept by --detach, and ended by --stop', async (release) => {
+const SAMPLES = [
+  ...releasesSince('v9').map((release) => `${release}/detached-agent.json`),
+  ...releasesSince('v11').map((release) => `${release}/filtered-agent.json`),
+];
+
+it.each(SAMPLES)('the detached agent of %s is kept by --detach, and ended by --stop', async (file) => {
   const { cluster } = await ensembles.share();
   const { engine } = ensembles;
   // Commands know an agent only by its state file, so any process can stand in for it.
   const standIn = execa('sleep', ['600'], { reject: false });
   onTestFinished(() => void standIn.kill());
   const { pid, startedAt } = processTable().find(standIn.pid ?? 0) ?? {};
-  const sample = readSample(`${release}/detached-agent.json`, {
+  const sample = readSample(file, {
     ...(await ownerReplacements(engine)),
     '00000000-0000-4000-8000-000000000001': (await engine.identify()).id,
     oldone: cluster.name,
   });
-  const { target, flags, name, state } = JSON.parse(sample) as AgentSample;
+  const { target, name, state } = JSON.parse(sample) as AgentSample;
+  // The state has digests of the flags, so a name in a filter must not be replaced.
+  const { flags } = JSON.parse(readSample(file)) as AgentSample;
   const ensembleId = (await readInternalAccess(engine, cluster.name)).id;
   const files = { [`zkd/agents/${name}`]: JSON.stringify({ ...state, pid, startedAt, ensembleId }) };
-  const env = { XDG_STATE_HOME: resolve(release) };
+  const env = { XDG_STATE_HOME: resolve('state', file) };
   await recreateFolder(env.XDG_STATE_HOME, JSON.stringify(files));
 
   const agent = ['containers', 'agent', ...target];

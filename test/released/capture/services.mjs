@@ -110,14 +110,34 @@ export async function captureTemporaryService() {
   write('temporary-service.json', toJson({ args, container: await describeContainer(LEFT, []) }));
 }
 
-/** Records the state file of a detached agent, and the arguments that started it. */
-export async function captureDetachedAgent() {
-  const target = ['--cluster', ONE, '--root', '/apps'];
-  const flags = ['--explicit', '--tag', 'green', '--tag', 'blue'];
+/** Starts a detached agent, and returns its state file with the arguments that started it. */
+async function detachAgent(target, flags) {
   const { logFile } = JSON.parse(await zkd(['containers', 'agent', '--detach', ...target, ...flags, '--json']));
   const file = logFile.replace(/log$/, 'json');
   const state = JSON.parse(readFileSync(file, 'utf8'));
-  await zkd(['containers', 'agent', '--stop', ...target]);
   const owner = { pid: 99_999_999, startedAt: '88888888', namespace: 'id-of-the-namespace' };
-  write('detached-agent.json', toJson({ target, flags, name: basename(file), state: { ...state, ...owner } }));
+  return { target, flags, name: basename(file), state: { ...state, ...owner } };
+}
+
+/** Records the state file of a detached agent, and the arguments that started it. */
+export async function captureDetachedAgent() {
+  const target = ['--cluster', ONE, '--root', '/apps'];
+  const sample = await detachAgent(target, ['--explicit', '--tag', 'green', '--tag', 'blue']);
+  await zkd(['containers', 'agent', '--stop', ...target]);
+  write('detached-agent.json', toJson(sample));
+}
+
+/** Records the state file, the lease and the stored rules of an agent whose filter has a value of each kind. */
+export async function captureFilteredAgent() {
+  const target = ['--cluster', ONE, '--root', '/filtered'];
+  const filter = [`network=zkd-${ONE}`, 'label=team=shop', 'name=^shop-'];
+  const sample = await detachAgent(target, ['--explicit', ...filter.flatMap((term) => ['--filter', term])]);
+  try {
+    const engineId = await docker('info', '--format', '{{.ID}}');
+    const znodes = await zkd(['znode', 'export', `/zkd/agents/${engineId}/%2Ffiltered`, '--ephemerals'], only);
+    write('filter-znodes.jsonl', `${znodes.replace(/(?<=\\"pid\\":)\d+/, '99999999')}\n`);
+    write('filtered-agent.json', toJson(sample));
+  } finally {
+    await zkd(['containers', 'agent', '--stop', ...target]);
+  }
 }
