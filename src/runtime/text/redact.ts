@@ -3,8 +3,12 @@
  * These rules also decide which settings an ensemble conceals, which is a stored format. So a rule for the output of
  * applications belongs in `application-secrets.ts`. Pure.
  */
+import { findMatchRanges, findOccurrences, replaceRanges, sortRanges, type TextRange } from './text-ranges.js';
 
 export const REDACTED = '<redacted>';
+
+/** A known secret, or a pattern for {@link findMatchRanges} that finds secrets. */
+export type SecretRule = string | RegExp;
 
 /**
  * Matches keys whose values are secrets. Keys such as `ssl.keyStore.passwordPath` name a file, so they do not match.
@@ -15,17 +19,60 @@ const SECRET_KEY = /(password|passwd|passphrase|secret|credential|(?<!throttle_)
 /** Returns whether a key's value is a secret. The super user's digest is one, because it allows offline guessing. */
 export const isSecretKey = (key: string): boolean => SECRET_KEY.test(key) || /superDigest/i.test(key);
 
+const QUOTED_VALUE = `"[^"]*"|'[^']*'`;
+/** Matches the characters at which a value without quotes ends. */
+const SEPARATOR = /[\s,;]/;
+
 /**
- * Matches `name=value` and `name: value` in any text, such as JVM flags or the users of a JAAS file. The match starts
- * at the word that indicates a secret, because the part of the name before it may be long.
+ * Returns the patterns for the values that follow `prefix`. They do not consume the prefix, so that it is also found
+ * within another value, as in `secret: password: x`.
  */
-const ASSIGNMENT = new RegExp(
-  `((?:${SECRET_KEY.source}|superDigest|\\buser_(?=\\w+="))[\\w.-]*["']?\\s*[=:]\\s*)("[^"]*"|'[^']*'|[^\\s,;]+)`,
-  'gi',
-);
+export const matchValuesAfter = (prefix: string): RegExp[] => [
+  new RegExp(`(?=["'])(?<=${prefix})(?=(?<secret>${QUOTED_VALUE}))`, 'dgi'),
+  new RegExp(String.raw`(?=[^\s,;])(?<=${prefix})(?!${QUOTED_VALUE})[^\s,;]+`, 'gi'),
+];
+
+/** Matches what precedes the value of `name=value` or `name: value`, such as a JVM flag or a user of a JAAS file. */
+const ASSIGNMENT = String.raw`(?:${SECRET_KEY.source}|superDigest|\buser_(?=\w+="))[\w.-]*["']?\s*[=:]\s*`;
 
 /** The password in `scheme://user:password@host`. The user may be empty, as in the URLs of Redis. */
 const URL_PASSWORD = /(?<=:\/\/[^\s:/@]{0,200}:)[^\s/@]+(?=@)/g;
+
+const SECRET_PATTERNS: readonly RegExp[] = [...matchValuesAfter(ASSIGNMENT), URL_PASSWORD];
+
+/**
+ * Returns what the patterns of this file and the additional rules find. Each rule reads the original text, so one more
+ * rule can only hide more.
+ */
+export function findSecretRanges(text: string, rules: readonly SecretRule[] = []): TextRange[] {
+  const ranges = [...SECRET_PATTERNS, ...rules].flatMap((rule) =>
+    typeof rule === 'string' ? findOccurrences(text, rule) : findMatchRanges(text, rule),
+  );
+  return extendValues(text, ranges);
+}
+
+/**
+ * Continues a value to the next separator if the one at which it has ended is a part of another secret, or if it goes
+ * on after its closing quote, as a word of a shell may.
+ */
+function extendValues(text: string, ranges: readonly TextRange[]): TextRange[] {
+  const extended: TextRange[] = [];
+  let valueEnd = -1;
+  for (const { start, end } of sortRanges(ranges)) {
+    const hidesSeparator = start <= valueEnd;
+    const goesOnAfterQuote = /^["']\w/.test(text.slice(end - 1, end + 1));
+    const continues = end > valueEnd && (hidesSeparator || goesOnAfterQuote);
+    const newEnd = continues ? findSeparator(text, end) : end;
+    if (continues || SEPARATOR.test(text.charAt(end))) valueEnd = Math.max(valueEnd, newEnd);
+    extended.push({ start, end: newEnd });
+  }
+  return extended;
+}
+
+function findSeparator(text: string, start: number): number {
+  const offset = text.slice(start).search(SEPARATOR);
+  return offset < 0 ? text.length : start + offset;
+}
 
 /** Secrets that are shorter than this are not redacted, because they would match ordinary text. */
 const MIN_SECRET_LENGTH = 8;
@@ -45,13 +92,7 @@ export class Redactor {
   }
 
   text(text: string): string {
-    const withoutKnownSecrets = this.#secrets.reduce((rest, secret) => rest.replaceAll(secret, REDACTED), text);
-    // Keep only the first group, the name; the pattern's other groups are not needed.
-    const withoutSecretValues = withoutKnownSecrets.replace(
-      ASSIGNMENT,
-      (...found: string[]) => `${found[1] ?? ''}${REDACTED}`,
-    );
-    return withoutSecretValues.replace(URL_PASSWORD, REDACTED);
+    return replaceRanges(text, findSecretRanges(text, this.#secrets), REDACTED);
   }
 
   /** Redacts a value completely if its key looks secret, and otherwise like any text. */
@@ -71,10 +112,10 @@ export class Redactor {
 /** Matches a key such as `jmxremote.password.file`, whose value is a path. */
 const FILE_KEY = /[._-]file$/i;
 
-/** Returns the values that {@link Redactor} recognizes in a text. */
-export function listSecretValues(text: string): string[] {
-  const assigned = Array.from(text.matchAll(ASSIGNMENT), (match) => match.at(-1) ?? '');
-  return [...assigned.map((value) => value.replace(/^(["'])(.*)\1$/, '$2')), ...(text.match(URL_PASSWORD) ?? [])];
+/** Returns the values that the patterns of this file and the additional ones find in a text, without their quotes. */
+export function listSecretValues(text: string, patterns: readonly RegExp[]): string[] {
+  const ranges = [...SECRET_PATTERNS, ...patterns].flatMap((pattern) => findMatchRanges(text, pattern));
+  return ranges.map(({ start, end }) => text.slice(start, end).replace(/^(["'])(.*)\1$/, '$2'));
 }
 
 export const containsSecret = (text: string): boolean => new Redactor([]).text(text) !== text;

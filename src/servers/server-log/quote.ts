@@ -1,22 +1,14 @@
 /** Prepares text from a log for a message. Pure. */
 import { redactOutput } from '../../runtime/text/application-secrets.js';
-import { REDACTED } from '../../runtime/text/redact.js';
 import type { LogEntry } from './entries.js';
 
 const MAX_QUOTE_LENGTH = 300;
-/** Netty prints the bytes of a request that is not TLS, and they may contain credentials. */
-const RAW_REQUEST = /(?<=not an SSL\/TLS record): [\da-f]+/g;
-/** A client that swaps its arguments sends "user:password" as the scheme. */
-const PASSWORD_IN_SCHEME = /(?<=for scheme: [^\s:]{1,100}:).*/g;
 /** Clients can write into a server's log, and a control character could change the user's terminal. */
 const CONTROL_CHARACTERS = /\p{Cc}/gu;
 
 /** Redacts the secrets in a text, and shortens it. `secrets` are those of the container that has logged it. */
 export function quoteLog(text: string, secrets?: readonly string[]): string {
-  const redacted = redactOutput(text, secrets)
-    .replace(RAW_REQUEST, '')
-    .replace(PASSWORD_IN_SCHEME, REDACTED)
-    .replace(CONTROL_CHARACTERS, ' ');
+  const redacted = redactOutput(text, secrets).replace(CONTROL_CHARACTERS, ' ');
   return redacted.length > MAX_QUOTE_LENGTH ? `${redacted.slice(0, MAX_QUOTE_LENGTH)}...` : redacted;
 }
 

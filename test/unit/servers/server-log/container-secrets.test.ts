@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { ContainerAccess, requireAvailable } from '../../../../src/servers/access/index.js';
 import { analyzeClientLog } from '../../../../src/servers/client-log/analyze.js';
 import { analyzeLog } from '../../../../src/servers/server-log/analyze.js';
+import { quoteLog } from '../../../../src/servers/server-log/quote.js';
 import { FakeEngine } from '../../../fakes/fake-engine.js';
 
 const SECRET = 'correct-horse';
@@ -40,4 +41,11 @@ it("a client's fatal error, even if the quote ends within the secret", async () 
 it('the output of a health check', async () => {
   const { container } = requireAvailable(await (await accessWithLog()).readRuntime());
   expect(container?.healthCheckOutput).toBe('rejected <redacted>');
+});
+
+it.each([
+  ['No authentication provider for scheme: app:hunter2', 'scheme'],
+  ['not an SSL/TLS record: 68756e74657232', 'record'],
+])('the password in "%s", although a secret is a word of that message', (line, secret) => {
+  expect(quoteLog(line, [secret])).not.toMatch(/hunter2|68756e74657232/);
 });

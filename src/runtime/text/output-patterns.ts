@@ -1,0 +1,27 @@
+/**
+ * The patterns for secrets in the output of an application, in addition to those of `redact.ts`. Each matches only the
+ * secret, or has it in the group `secret`. Anybody may write a line of a log, so each must take linear time. Pure.
+ */
+import { matchValuesAfter } from './redact.js';
+
+/** The ends of names that are usual for the secrets of applications, but not for the settings of ZooKeeper. */
+export const NAME_END = '(?:(?:api|access|private)[_-]?key|_pass|_pwd)';
+
+const AUTHORIZATION = String.raw`\bAuthorization["']?[:=] ?["']?`;
+/** The user of `user:password@host` without a scheme. `sasl:` starts a Kerberos principal. */
+const USER = String.raw`(?!sasl:)[\w.-]{1,64}:`;
+
+export const OUTPUT_PATTERNS: readonly RegExp[] = [
+  // An HTTP header has the credentials after the name of their scheme.
+  new RegExp(String.raw`(?<=${AUTHORIZATION}\w{1,20} )\S+`, 'gi'),
+  /(?<=\bBearer )(?!tokens?\b|auth|realm=)[^\s"',;]+/gi,
+  ...matchValuesAfter(`${NAME_END}["']? ?[=:] ?`),
+  // A command line, or a connection string with a short key.
+  /(?<=--(?:[a-z]{1,20}-)?(?:password|secret|token) |\b(?:pwd|pass)=)[^\s,;]+/gi,
+  // `user:password@host`, but not the digest of an image. Reading backwards from the `@` takes linear time.
+  new RegExp(String.raw`@(?!sha256:)(?=[a-z])(?<=(?:^|[\s='"])${USER}(?<secret>[^\s/@]+)@)`, 'dg'),
+  // Netty prints the bytes of a request that is not TLS, and they may contain credentials.
+  /(?<=not an SSL\/TLS record: )[\da-f]+/g,
+  // A client of ZooKeeper that swaps its arguments sends "user:password" as the scheme.
+  /(?<=for scheme: [^\s:]{1,100}:).+/g,
+];
