@@ -16,6 +16,11 @@ const SECRET_VALUE = /(api|access|private)[_-]?key=|\bBearer \S/i;
 /** Many of these variables are harmless, so records may have them. A quote loses little without their values. */
 const POSSIBLE_SECRET_NAME = /(?:^|_)(?:key|pass|pw|(?<=_)pwd)(?:_?\d+)?$/i;
 
+/** These values are no secrets, and they often explain a crash. A key in base64 has no dot, so it is no such path. */
+const DURATION_NAME = /_(?:ttl|timeout)$/i;
+const NUMBER = /^\d+(?:\.\d+)?$/;
+const FILE_PATH = /^\/[\w.@/-]*\w\.[a-z][a-z\d]{0,9}$/i;
+
 /** A shorter value would match ordinary text everywhere. */
 const MIN_LENGTH = 4;
 /** A value that is shorter than this is redacted only as a whole word. */
@@ -34,6 +39,13 @@ export function isSecretVariable(name: string, value: string): boolean {
   return SECRET_NAME.test(name) || SECRET_VALUE.test(value) || isSecretSetting(name, value) || hasCredentials(value);
 }
 
+/** Returns whether the quotes from a container's output must omit the value of a variable. */
+function isHiddenInOutput(name: string, value: string): boolean {
+  if (DURATION_NAME.test(name) && NUMBER.test(value)) return false;
+  if (isSecretVariable(name, value)) return true;
+  return POSSIBLE_SECRET_NAME.test(name) && !FILE_PATH.test(value);
+}
+
 /** Returns the texts in which a log can show a value, or a secret within it, such as the password of a URL. */
 function listSpellings(value: string): string[] {
   const inText = listSecretValues(value, OUTPUT_PATTERNS);
@@ -49,9 +61,7 @@ function listSpellings(value: string): string[] {
 
 /** Returns the values of a container's secret variables for {@link redactOutput}. */
 export function listSecrets({ image, env }: Application): string[] {
-  const variables = Object.entries(env).filter(
-    ([name, value]) => POSSIBLE_SECRET_NAME.test(name) || isSecretVariable(name, value),
-  );
+  const variables = Object.entries(env).filter(([name, value]) => isHiddenInOutput(name, value));
   const spellings = new Set(variables.flatMap(([, value]) => listSpellings(value)));
   const isDistinctive = (text: string): boolean =>
     text.length >= MIN_LENGTH && !COMMON_WORD.test(text) && !image.includes(text);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { listSecrets, redactOutput } from '../../../src/runtime/text/application-secrets.js';
+import { isSecretVariable, listSecrets, redactOutput } from '../../../src/runtime/text/application-secrets.js';
 import { isSecretSetting } from '../../../src/runtime/text/redact.js';
 
 const redact = (text: string, env: Record<string, string>): string =>
@@ -35,6 +35,14 @@ describe('the output of an application', () => {
     [{ JAVA_OPTS: '-Xmx1g -Ddb.password=s3cr3t-pw' }, 'tried s3cr3t-pw', 'tried <redacted>'],
     [{ TLS_PRIVATE_KEY: 'first-line\nsecond-line' }, 'bad key: second-line', 'bad key: <redacted>'],
     [{ AUTH_TOKEN: 'a/b+c"defgh' }, 'GET /?t=a%2Fb%2Bc%22defgh, "a/b+c\\"defgh"', 'GET /?t=<redacted>, "<redacted>"'],
+    [{ DB_PASS: '123456' }, 'tried 123456', 'tried <redacted>'],
+    [{ MASTER_KEY: '/9j4AAQ/SkZJRg+A==' }, 'tried /9j4AAQ/SkZJRg+A==', 'tried <redacted>'],
+    [{ MASTER_KEY: '/9j4AAQ/SkZJRgAB' }, 'tried /9j4AAQ/SkZJRgAB', 'tried <redacted>'],
+    [{ MASTER_KEY: 'certs/tls.key' }, 'tried certs/tls.key', 'tried <redacted>'],
+    [{ DB_PASS: '/hunter2.abc' }, 'tried /hunter2.abc', 'tried <redacted>'],
+    [{ TOKEN_TTL: '3000-hunter2' }, 'tried 3000-hunter2', 'tried <redacted>'],
+    [{ TOKEN_TTL_KEY: '123456' }, 'tried 123456', 'tried <redacted>'],
+    [{ TOKEN_TTL: '3000', DB_PASS: '3000' }, 'tried 3000', 'tried <redacted>'],
     [{ A_TOKEN: 'abcdefgh', B_TOKEN: 'abcdefgh-ijkl' }, 'abcdefgh-ijkl', '<redacted>'],
   ])('loses the values of %o', (env, line, expected) => {
     expect(redact(line, env)).toBe(expected);
@@ -46,6 +54,8 @@ describe('the output of an application', () => {
     [{ KEYSTORE_PASSWORD: 'password' }, 'keystore password was incorrect'],
     [{ TOKEN_REQUIRED: 'true', DB_PASS: 'test' }, 'true for the latest release'],
     [{ DB_PASSWORD_FILE: '/run/secrets/db' }, 'cannot read /run/secrets/db'],
+    [{ TLS_KEY: '/certs/tls.key', STORE_KEY_2: '/etc/app/store.p12' }, 'no /certs/tls.key or /etc/app/store.p12'],
+    [{ ACCESS_TOKEN_TTL: '3000', SECRET_TIMEOUT: '12.5' }, 'listen EADDRINUSE :::3000 after 12.5 s'],
     [{}, 'Bearer token is missing for sasl:kafka@example.com in web:1@sha256:abc [main:QuorumPeer@12]'],
   ])('keeps what is no secret with %o', (env, line) => {
     expect(redact(line, env)).toBe(line);
@@ -54,4 +64,13 @@ describe('the output of an application', () => {
 
 it.each(['my.api_key', 'db_pass'])('an ensemble still stores the setting %s in its labels', (key) => {
   expect(isSecretSetting(key, 'Bearer value')).toBe(false);
+});
+
+it.each([
+  ['ACCESS_TOKEN_TTL', '3000', true],
+  ['TLS_KEY', '/certs/tls.key', false],
+  ['HEADER', 'Authorization: ghp_16C7e42F', false],
+])('the rules for output do not decide whether a setting or a record omits %s=%s', (name, value, isSecret) => {
+  expect(isSecretSetting(name, value)).toBe(isSecret);
+  expect(isSecretVariable(name, value)).toBe(isSecret);
 });
