@@ -16,6 +16,13 @@ describe('the output of an application', () => {
     'cannot connect to app:hunter2@tcp(db:3306)/shop',
     '\x1b[3mpassword\x1b[0m\x1b[2m=\x1b[0mhunter2',
     'started with --db-password hunter2',
+    'admin:hunter2x@10.0.0.5:5432',
+    'cannot connect (admin:P@hunter2@10.0.0.5)',
+    'dsn=admin:hunter2@[fd00::5]:5432',
+    'admin:hunter2@DB01:5432',
+    'Authorization: ghp_hunter2F was rejected',
+    '{"Authorization":"hunter2-abc"}',
+    'Authorization: hunter2abcdefghijklmnopqrstuvwxyz',
   ])('loses the secret of "%s" without any variable', (line) => {
     expect(redactOutput(line)).not.toContain('hunter2');
   });
@@ -56,6 +63,14 @@ describe('the output of an application', () => {
     [{ DB_PASSWORD_FILE: '/run/secrets/db' }, 'cannot read /run/secrets/db'],
     [{ TLS_KEY: '/certs/tls.key', STORE_KEY_2: '/etc/app/store.p12' }, 'no /certs/tls.key or /etc/app/store.p12'],
     [{ ACCESS_TOKEN_TTL: '3000', SECRET_TIMEOUT: '12.5' }, 'listen EADDRINUSE :::3000 after 12.5 s'],
+    [{}, 'cannot pull web:1.2@sha256:0123abcd or (web:1.2@sha512:0123abcd)'],
+    [{}, 'ssh to deploy@10.0.0.5:22 through zk1:22,deploy@10.0.0.6:22 failed'],
+    [{}, '{"time":"12:30:45","peer":"root@10.0.0.5:22"}'],
+    [{}, 'Authorization: header is missing'],
+    [{}, 'Authorization: java.lang.IllegalStateException'],
+    [{}, 'Authorization: https://login1.example.com'],
+    [{}, 'at java.base@17.0.9/java.lang.Thread.run(Thread.java:840) lock:java.lang.Object@1b6d3586'],
+    [{}, 'write to bob@example.com, mailto:ann@163.com or (mailto:eve@example.com)'],
     [{}, 'Bearer token is missing for sasl:kafka@example.com in web:1@sha256:abc [main:QuorumPeer@12]'],
   ])('keeps what is no secret with %o', (env, line) => {
     expect(redact(line, env)).toBe(line);
@@ -64,6 +79,10 @@ describe('the output of an application', () => {
 
 it.each(['my.api_key', 'db_pass'])('an ensemble still stores the setting %s in its labels', (key) => {
   expect(isSecretSetting(key, 'Bearer value')).toBe(false);
+});
+
+it('redacts a token without a scheme, and keeps the sentence around it', () => {
+  expect(redactOutput('Authorization: ghp_16C7e42F was rejected')).toBe('Authorization: <redacted> was rejected');
 });
 
 it.each([
