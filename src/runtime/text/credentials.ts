@@ -4,6 +4,7 @@
  */
 import { asShellWord } from './encode-text.js';
 import { isSecretKey } from './redact.js';
+import { replaceRanges, type TextRange } from './text-ranges.js';
 
 /** A secret, and the text directly before it, such as `user:`. */
 interface Credential {
@@ -89,22 +90,32 @@ export function maskDocument<Document>(document: Document, input: readonly strin
 function createMask(words: readonly string[]): (text: string) => string {
   const input = words.join(WORD_END);
   const credentials = [...findCredentials(input), ...findSecretSettings(input)];
-  return (text) => credentials.reduce(maskCredential, text);
+  return (text) => {
+    const ranges = credentials.flatMap((credential) => findRepetitions(text, credential));
+    return replaceRanges(text, ranges, MASK);
+  };
 }
 
-function maskCredential(text: string, { prefix, secret }: Credential): string {
-  let masked = text;
-  for (const encodedPrefix of new Set(ENCODINGS.map((encode) => encode(prefix)))) {
-    const [start = '', ...rests] = masked.split(encodedPrefix);
-    masked = [start, ...rests.map((rest) => maskStart(rest, secret))].join(encodedPrefix);
+const listEncodings = (text: string): string[] => [...new Set(ENCODINGS.map((encode) => encode(text)))];
+
+function findRepetitions(text: string, { prefix, secret }: Credential): TextRange[] {
+  const prefixes = listEncodings(prefix).filter((encoded) => text.includes(encoded));
+  return prefixes.flatMap((encoded) => findAfterPrefix(text, encoded, listEncodings(secret)));
+}
+
+/** Finds a secret wherever it follows its prefix. A parser may have cut it at a separator, so its start counts too. */
+function findAfterPrefix(text: string, prefix: string, spellings: readonly string[]): TextRange[] {
+  const ranges: TextRange[] = [];
+  let index = text.indexOf(prefix);
+  while (index >= 0) {
+    const start = index + prefix.length;
+    const rest = text.slice(start);
+    const length = Math.max(...spellings.map((spelling) => countSharedCharacters(rest, spelling)));
+    if (length > 0) ranges.push({ start, end: start + length });
+    // The next prefix may start within this secret, and end after it.
+    index = text.indexOf(prefix, index + length + 1);
   }
-  return masked;
-}
-
-/** Masks the secret at the start of a text. A parser may have cut it at a separator, so its beginning counts too. */
-function maskStart(text: string, secret: string): string {
-  const length = Math.max(...ENCODINGS.map((encode) => countSharedCharacters(text, encode(secret))));
-  return length === 0 ? text : MASK + text.slice(length);
+  return ranges;
 }
 
 /** Returns the length of the longest common beginning that does not end within a word of `text`. */

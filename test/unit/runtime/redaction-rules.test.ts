@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { listSecrets, redactOutput } from '../../../src/runtime/text/application-secrets.js';
+import { maskCredentials } from '../../../src/runtime/text/credentials.js';
 import { REDACTED, Redactor } from '../../../src/runtime/text/redact.js';
 
 type Redact = (text: string, known: readonly string[]) => string;
@@ -80,4 +81,15 @@ describe.each(Object.entries(REDACTORS))('the redaction of %s', (_name, redact) 
       expect(performance.now() - startedAt).toBeLessThan(2000);
     },
   );
+});
+
+describe('the mask for credentials', () => {
+  it('hides a password that repeats its user', () => {
+    expect(maskCredentials('digest:al:royal:hunter2')).toBe('digest:al:...');
+  });
+
+  it('hides a value whose name is the password of another credential', () => {
+    const input = ['digest:al:token', 'token=hunter2'];
+    expect(maskCredentials('al:token=hunter2', input)).not.toContain('hunter2');
+  });
 });
