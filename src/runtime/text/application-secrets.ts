@@ -8,7 +8,7 @@ import { escapeRegExp } from './escape-regexp.js';
 import { linesOf } from './lines.js';
 import { NAME_END, OUTPUT_PATTERNS } from './output-patterns.js';
 import { findSecretRanges, isSecretSetting, listSecretValues, REDACTED, type SecretRule } from './redact.js';
-import { replaceRanges, type TextRange } from './text-ranges.js';
+import { mergeRanges, replaceRanges, type TextRange } from './text-ranges.js';
 import { urlDecodeName } from './url-decode.js';
 
 const SECRET_NAME = new RegExp(`${NAME_END}$`, 'i');
@@ -81,4 +81,22 @@ export function redactOutput(text: string, secrets: readonly SecretRule[] = []):
   // Colour codes could separate a name from its value.
   const plainText = stripVTControlCharacters(text);
   return replaceRanges(plainText, findOutputSecrets(plainText, secrets), REDACTED);
+}
+
+/** Redacts a part of a text without colour codes. Only the whole text may show that the part has a secret. */
+export function redactExcerpt(excerpt: string, text: string, secrets: readonly SecretRule[] = []): string {
+  const offset = text.indexOf(excerpt);
+  if (offset < 0) return redactOutput(excerpt, secrets);
+  const inText = findOutputSecrets(text, secrets)
+    .map(({ start, end }) => ({ start: Math.max(start - offset, 0), end: Math.min(end - offset, excerpt.length) }))
+    .filter(({ start, end }) => start < end);
+  return replaceRanges(excerpt, [...inText, ...findOutputSecrets(excerpt, secrets)], REDACTED);
+}
+
+/** Shortens a text that is redacted later. A secret at the cut is redacted now, because no rule finds a part of it. */
+export function truncateOutput(text: string, maxLength: number, secrets: readonly SecretRule[] = []): string {
+  if (text.length <= maxLength) return text;
+  const ranges = mergeRanges(findOutputSecrets(text, secrets));
+  const atCut = ranges.find(({ start, end }) => start < maxLength && maxLength <= end);
+  return atCut ? `${text.slice(0, atCut.start)}${REDACTED}` : text.slice(0, maxLength);
 }

@@ -1,5 +1,4 @@
 /** Finds the problems in the log of a client, and separates causes from their consequences. Pure. */
-import { REDACTED } from '../../runtime/text/redact.js';
 import { quoteLog, RECENT_LOG_MS, type LogEntry } from '../server-log/index.js';
 import { isClientEntry, matchRow } from './classify.js';
 import { mentionsFailure } from './system-errors.js';
@@ -79,7 +78,7 @@ const isOwnException = (entry: LogEntry): boolean =>
 const isKnownFailure = (entry: LogEntry): boolean => mentionsFailure(entry.text) && matchRow(entry) !== undefined;
 
 export function analyzeClientLog(allEntries: readonly LogEntry[]): ClientAnalysis {
-  const entries = allEntries.filter((entry) => isClientEntry(entry) || isKnownFailure(entry)).map(withoutUserData);
+  const entries = allEntries.filter((entry) => isClientEntry(entry) || isKnownFailure(entry)).map(withClientSecrets);
   const { incidents, connects } = readClientHistory(entries, allEntries);
   const problems = groupByFamily(selectRecent(incidents)).flatMap((series) => toProblem(series, connects) ?? []);
   const relevant = problems.filter((problem) => !isExplained(problem, problems));
@@ -90,7 +89,7 @@ export function analyzeClientLog(allEntries: readonly LogEntry[]): ClientAnalysi
     (entry) => entry.lineIndex > connectedAt && mentionsFailure(entry.text) && !matchRow(entry),
   );
   const sinceConnect = allEntries.filter(({ lineIndex }) => lineIndex > connectedAt);
-  const unknownFailure = failure && quoteLog(withoutUserData(failure).message, failure.secrets);
+  const unknownFailure = failure && quoteLog(failure.message, withClientSecrets(failure).secrets);
   return {
     entries,
     connects,
@@ -123,8 +122,8 @@ function quoteLastError(
   const fatal = sinceConnect.findLast(isError);
   if (!fatal || (sinceConnect.at(-1)?.timeMs ?? NaN) - fatal.timeMs > MAX_SHUTDOWN_MS) return undefined;
   if (clientEntries.some((entry) => entry.lineIndex === fatal.lineIndex && matchRow(entry))) return undefined;
-  const { message, exceptions } = withoutUserData(fatal);
-  return quoteLog(exceptions.at(-1) ?? message, fatal.secrets);
+  const { message, exceptions, secrets } = withClientSecrets(fatal);
+  return quoteLog(exceptions.at(-1) ?? message, secrets);
 }
 
 /**
@@ -190,12 +189,11 @@ const isOverBefore = ({ recovery }: ClientProblem, later: ClientProblem): boolea
   later.first.timeMs - (recovery?.timeMs ?? NaN) > AFTERMATH_MS;
 
 /** The clients print a whole request with these errors, and its data may be a secret. */
-const PACKET = /(?<=for a packet with details|occurred for the packet|deserialization of request).*/;
+const PACKET = /(?:for a packet with details|occurred for the packet|deserialization of request):? ?(?<secret>.+)/dg;
 /** Matches the credentials of the scheme `digest`, as in an ACL or a command of zkCli.sh. */
 const DIGEST = /(?<=\bdigest\W{1,4}[\w.@-]{1,100}:)[^\s'",]+/g;
 
-const redact = (line: string): string => line.replace(PACKET, '').replace(DIGEST, REDACTED);
-
-function withoutUserData(entry: LogEntry): LogEntry {
-  return { ...entry, message: redact(entry.message), exceptions: entry.exceptions.map(redact) };
+/** Returns an entry whose quotes also omit the requests and the credentials of a client. */
+function withClientSecrets(entry: LogEntry): LogEntry {
+  return { ...entry, secrets: [...(entry.secrets ?? []), PACKET, DIGEST] };
 }

@@ -152,7 +152,7 @@ function analyzeUntil(entries: readonly LogEntry[], endMs: number): LogAnalysis 
     const time = new Date(timeMs).toISOString();
     return text.split('\n').map((line) => ({ line, time }));
   });
-  return analyzeLog(lines);
+  return analyzeLog(lines, { secrets: entries[0]?.secrets });
 }
 
 function findIncidents(

@@ -13,7 +13,7 @@ import {
 } from './patterns/pattern.js';
 import { PEER_PATTERNS } from './patterns/peer-patterns.js';
 import { toPlainText } from './plain-text.js';
-import { quoteException, quoteLog } from './quote.js';
+import { quoteCaptures, quoteException } from './quote.js';
 import { findSeries, type MatchSeries } from './series.js';
 import { showsElection, showsExit, showsServing, splitRuns, stateAtEnd, type ServerState } from './server-state.js';
 
@@ -193,9 +193,7 @@ function toFinding(
   { entries, nowMs }: Log,
   explainsOutage: boolean,
 ): LogFinding {
-  const quoted = Object.fromEntries(
-    Object.entries(captures).map(([name, text]) => [name, text && quoteLog(text, entry.secrets)]),
-  );
+  const quoted = quoteCaptures(captures, entry);
   const ageMs = Math.max(nowMs - entry.timeMs, 0);
   return {
     kind: pattern.kind,

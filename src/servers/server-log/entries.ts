@@ -1,4 +1,6 @@
 /** Splits a log into entries: messages with their exceptions. Pure. */
+import { truncateOutput } from '../../runtime/text/application-secrets.js';
+import type { SecretRule } from '../../runtime/text/redact.js';
 import { parseLineFields } from './line-fields.js';
 
 export interface LogInput {
@@ -25,8 +27,8 @@ export interface LogEntry {
   readonly message: string;
   /** The class and the text of each exception. The root cause comes last. */
   readonly exceptions: readonly string[];
-  /** The values of the container's secret variables. Patterns need the original text, so only quotes omit them. */
-  readonly secrets?: readonly string[];
+  /** What quotes omit, such as the values of the container's secret variables. Patterns need the original text. */
+  readonly secrets?: readonly SecretRule[];
 }
 
 interface OpenEntry extends LogEntry {
@@ -56,12 +58,13 @@ export function splitEntries(lines: readonly LogInput[], secrets?: LogEntry['sec
   for (const [lineIndex, { line, time }] of lines.entries()) {
     isInTraceback = PYTHON_TRACEBACK.test(line) || (isInTraceback && line.startsWith(' '));
     if (isInTraceback || STACK_FRAME.test(line)) continue;
-    const text = line.trim().slice(0, MAX_LINE_LENGTH);
+    const shortened = truncateOutput(line.trimStart(), MAX_LINE_LENGTH, secrets);
+    const text = shortened.trimEnd();
     if (text === '') continue;
     const last = entries.at(-1);
     const timeMs = time === undefined ? (last?.timeMs ?? NaN) : Date.parse(time);
     // A space at the end of an exception can be the very mistake that it reports.
-    const exception = EXCEPTION_LINE.exec(line.trimStart().slice(0, MAX_LINE_LENGTH))?.[1];
+    const exception = EXCEPTION_LINE.exec(shortened)?.[1];
     if (exception === undefined) entries.push(readMessage(text, lineIndex, timeMs));
     else if (last && continuesEntry(last, text, timeMs)) addException(last, text, exception);
     else entries.push({ ...NO_FIELDS, text, lineIndex, timeMs, message: text, exceptions: [exception] });

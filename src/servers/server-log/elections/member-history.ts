@@ -4,7 +4,7 @@ import { readLoggedSettings } from '../logged-settings.js';
 import { FATAL_PATTERNS } from '../patterns/fatal-patterns.js';
 import { INCIDENT_PATTERNS } from '../patterns/incident-patterns.js';
 import type { LogKind, LogPattern } from '../patterns/pattern.js';
-import { quoteLog } from '../quote.js';
+import { quoteCaptures } from '../quote.js';
 import { showsServing, splitRuns } from '../server-state.js';
 import { ZabReader } from '../trace/zab-reader.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
@@ -90,14 +90,15 @@ function findMinStallMs(entries: readonly LogEntry[]): number {
   return syncLimitMs > 0 ? syncLimitMs / 2 : DEFAULT_MIN_STALL_MS;
 }
 
-function readFault(pattern: LogPattern, { text, timeMs, secrets }: LogEntry): Fault[] {
-  const found = pattern.regex.exec(text);
+function readFault(pattern: LogPattern, entry: LogEntry): Fault[] {
+  const found = pattern.regex.exec(entry.text);
   if (!found) return [];
   const captures = found.groups ?? {};
   if (pattern.accepts?.(captures) === false) return [];
-  const cause = quoteLog(pattern.cause(captures), secrets);
+  const quoted = quoteCaptures(captures, entry);
+  const cause = pattern.cause(quoted);
   const durationMs = Number(captures['ms'] ?? 0);
-  return [{ kind: pattern.kind, cause, fix: pattern.fix(captures).general, timeMs, durationMs }];
+  return [{ kind: pattern.kind, cause, fix: pattern.fix(quoted).general, timeMs: entry.timeMs, durationMs }];
 }
 
 /** A member that has not served since its startup or its last departure has no quorum to leave. */

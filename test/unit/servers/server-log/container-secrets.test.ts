@@ -43,6 +43,27 @@ it('the output of a health check', async () => {
   expect(container?.healthCheckOutput).toBe('rejected <redacted>');
 });
 
+it('a secret that is longer than the part of a line that zkd analyzes', () => {
+  const secret = 'hunter2-'.repeat(200);
+  const line = `Exception in thread "main" java.lang.Error: cannot parse ${secret}`;
+  const { entries } = analyzeLog([{ line }], { secrets: [secret] });
+  expect(analyzeClientLog(entries).unknownExit).toMatch(/cannot parse <redacted>$/);
+});
+
+it('a secret of which a pattern captures only the start', () => {
+  const secret = 'hunter2-'.repeat(10);
+  const line = `WARN - No authentication provider for scheme: ${secret} has digest`;
+  const { findings } = analyzeLog([{ line }], { secrets: [secret] });
+  expect(findings[0]?.cause).toContain('the scheme "<redacted>"');
+});
+
+it("a secret that contains a client's credentials", () => {
+  const secret = 'digest:app:pw,hunter2';
+  const line = `org.apache.zookeeper.KeeperException: KeeperErrorCode = InvalidACL for ${secret}`;
+  const { entries } = analyzeLog([{ line }], { secrets: [secret] });
+  expect(analyzeClientLog(entries).problems[0]?.quote).toMatch(/InvalidACL for <redacted>$/);
+});
+
 it.each([
   ['No authentication provider for scheme: app:hunter2', 'scheme'],
   ['not an SSL/TLS record: 68756e74657232', 'record'],
