@@ -91,8 +91,9 @@ function chooseRemedies(
 function describeFailedCheck(container: ContainerDetails): string[] | undefined {
   const { lastHealthCheck } = container;
   if (effectiveHealth(container) === null || !lastHealthCheck || lastHealthCheck.hasPassed) return undefined;
-  const line = lastHealthCheck.output?.trim().split('\n').at(-1);
-  return line ? [`health check: ${redactOutput(line, listSecrets(container))}`] : [];
+  const output = redactOutput(lastHealthCheck.output ?? '', listSecrets(container));
+  const line = output.trim().split('\n').at(-1);
+  return line ? [`health check: ${line}`] : [];
 }
 
 /** Describes the last crash of a container that is running again by now. */

@@ -72,3 +72,10 @@ it("the error of a wait quotes a container's log and health check without its se
   expect(stdout).toContain('rejected <redacted>');
   expect(stdout).not.toContain('hunter2');
 });
+
+it('the error of a wait redacts the output of a health check before it selects the last line', async () => {
+  startAgent(world);
+  world.engine.onStart = ({ id }) => world.engine.setHealth(id, 'unhealthy', 'rejected password:\nhunter2\n');
+  const { stdout } = await world.run('run', [...RUN, '--health-cmd', 'check', '--wait', '--timeout', '3s', '--json']);
+  expect(stdout).toContain('health check: <redacted>');
+});
