@@ -21,7 +21,7 @@ export type OutputStream = Pick<NodeJS.WriteStream, 'write'> &
 /** An input stream, with only the methods for reading. A terminal can also be switched to raw mode. */
 export type InputStream = TerminalInputs['stdin'] &
   Pick<NodeJS.ReadStream, 'on' | 'off' | 'pause' | 'resume' | typeof Symbol.asyncIterator> &
-  Partial<Pick<NodeJS.ReadStream, 'setRawMode' | 'unref'>>;
+  Partial<Pick<NodeJS.ReadStream, 'setRawMode' | 'unref'>> & { readonly fd?: number };
 
 export interface CommandContext {
   /** Present if the command is a line of `znode shell`. */

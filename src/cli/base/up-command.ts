@@ -17,6 +17,7 @@ import { ZkdError } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { ACCEPT_DATA_LOSS, cmd, suggestsCommand, type Suggestion } from '../../runtime/text/suggestion.js';
 import { rebuildFlag } from '../flags/cluster/member.js';
+import { isRedirectedForCommand } from '../input/redirected-input.js';
 import { ClusterCommand } from './cluster-command.js';
 import { clusterArgumentWith } from '../flags/target/cluster.js';
 import { advanced } from '../flags/common/help-group.js';
@@ -133,6 +134,9 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
 
   protected async bringUp(parsed: UpInput): Promise<UpResult> {
     const request = await this.buildRequest(parsed, DEFAULT_CLUSTER);
+    const readsFile = parsed.flags.file !== undefined || parsed.flags['zoo-cfg'] !== undefined;
+    if (!readsFile && isRedirectedForCommand(this.context.stdin))
+      this.output.mentionUnreadInput('To read the settings from it, pass --file -');
     const showPlan = (steps: readonly string[]): void =>
       this.output.printInfo(renderPlan(request.name, steps).join('\n'));
     const context = await this.upContext(parsed.flags);

@@ -249,6 +249,11 @@ export class Output {
     return this.isJson && isSameFile(this.#context.stdout, this.#context.stderr);
   }
 
+  /** Says that stdin was left unread, and how to use it. A script that ignores it on purpose can still parse JSON. */
+  mentionUnreadInput(remedy: string): void {
+    if (!this.#isJsonMerged) this.printInfo(`zkd did not read stdin. ${remedy}`);
+  }
+
   /** With `--json`, says why a result is negative, because a failed job's log may show nothing but stderr. */
   explainNegativeJson(summary: string, causes: readonly string[], nextSteps: readonly string[]): void {
     if (!this.isJson || this.#isJsonMerged) return;
@@ -319,14 +324,15 @@ export class Output {
 
   /**
    * Prints the name of a new object for scripts on stdout, and the target on stderr. A terminal that shows both streams
-   * gets one line with both.
+   * gets one line with both. `detail` follows the word "created".
    */
-  printCreated(name: string): void {
+  printCreated(name: string, detail = ''): void {
     if (this.isJson) return;
     const { stdout, stderr } = this.#context;
-    if (stdout.isTTY === true && stderr.isTTY === true && !this.#quiet) return this.summarize(`${name}: created`);
+    if (stdout.isTTY === true && stderr.isTTY === true && !this.#quiet)
+      return this.summarize(`${name}: created${detail}`);
     this.print(name);
-    if (this.fullTargetName !== undefined) this.printInfo(`Created on ${this.fullTargetName}`);
+    if (this.fullTargetName !== undefined) this.printInfo(`Created${detail} on ${this.fullTargetName}`);
   }
 
   reportDryRun(): void {

@@ -4,6 +4,7 @@ import { advanced } from '../../cli/flags/common/help-group.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
+import { isRedirected } from '../../cli/input/redirected-input.js';
 import { describeRisk } from '../../cli/render/risks.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -69,7 +70,7 @@ export default class ZnodeCreate extends SessionCommand<CreateResult> {
   static override takesText = true;
   static override changes = true;
   static override summary = 'Create a znode and print its path.';
-  static override description = `Creates a znode with DATA, or an empty one. It must not exist yet.
+  static override description = `Creates a znode with DATA, or an empty one. It must not exist yet. Stdin is read only if DATA is -.
 An ephemeral znode lasts only as long as its session. With --ephemeral, the command therefore keeps running until you press Ctrl-C. In "znode shell" it returns at once, and the znode lasts until you exit the shell.`;
   static override examples = [
     {
@@ -141,7 +142,7 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
         checking?.catch(ignoreError('A failed check must not hide that the znode was created')),
       ]);
       for (const risk of risks) this.output.printWarning(describeRisk(risk));
-      this.output.printCreated(path);
+      this.#reportCreation(path, data);
       // In the shell, the shell's own session keeps an ephemeral znode.
       if (!flags.ephemeral || this.context.shell) return { path };
       // Print the document now, because the command only ends after a signal or a failure.
@@ -155,5 +156,12 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
           this.output.printWarning('The connection was lost: the znode will be removed unless zkd reconnects in time');
       });
     });
+  }
+
+  #reportCreation(path: string, data: Buffer | undefined): void {
+    const hasData = data !== undefined && data.length > 0;
+    this.output.printCreated(path, hasData ? '' : ' with no data');
+    if (data === undefined && isRedirected(this.context.stdin))
+      this.output.mentionUnreadInput('To create a znode with that data, pass - after the path');
   }
 }
