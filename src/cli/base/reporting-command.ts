@@ -80,6 +80,7 @@ export abstract class ReportingCommand extends Command {
     await this.output.loadStyles();
     normalizeBooleanVariables(this.invocation.flags, env);
     const { takesChild, takesText } = this.ctor as typeof ReportingCommand;
+    await this.#warnAboutGarbledArguments(takesText);
     if (child && !takesChild && !takesText) {
       throw new ZkdError('usage', `"--" cannot be used here: "zkd ${command}" does not run another command`, {
         suggestions: [cmd`zkd ${command.split(' ')} --help`],
@@ -87,6 +88,15 @@ export abstract class ReportingCommand extends Command {
     }
     // oclif only checks whether the process's own command is deprecated, which takes as long as a read in the shell.
     if (!shell) await super.init();
+  }
+
+  async #warnAboutGarbledArguments(takesData: boolean): Promise<void> {
+    const words = [...this.argv, ...(this.invocation.child ?? [])];
+    const suspects = words.filter((word) => word.includes('\uFFFD'));
+    if (suspects.length === 0) return;
+    const { findGarbledArgumentWarning } = await import('../input/garbled-arguments.js');
+    const warning = await findGarbledArgumentWarning(suspects, takesData, this.context);
+    if (warning !== undefined) this.output.printWarning(warning);
   }
 
   /** Reduces `argv` to the words before `--`, and replaces the aliases among them. */

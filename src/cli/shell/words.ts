@@ -1,4 +1,5 @@
 /** Splits a line into words, with the quoting rules of a POSIX shell and without any expansion. Pure. */
+import { isUtf8 } from 'node:buffer';
 import { ZkdError } from '../../errors.js';
 
 export interface Word {
@@ -123,7 +124,17 @@ const unescapeDoubleQuoted = (text: string): string => text.replace(/\\(["\\$`])
 function decodeEscapes(text: string): string {
   return text.replace(/((?:\\[0-7]{1,3})+)|\\(.)/gs, (escape, octals: string | undefined, name: string) => {
     if (octals === undefined) return NAMED_ESCAPES[name] ?? escape;
-    const digits = octals.slice(1).split('\\');
-    return Buffer.from(digits.map((octal) => Number.parseInt(octal, 8))).toString();
+    return decodeOctals(octals).toString();
   });
+}
+
+function decodeOctals(octals: string): Buffer {
+  const digits = octals.slice(1).split('\\');
+  return Buffer.from(digits.map((octal) => Number.parseInt(octal, 8)));
+}
+
+/** Returns whether a line has octal escapes for bytes that are not UTF-8. */
+export function hasInvalidEscape(line: string): boolean {
+  const sequences = line.match(/(?:\\[0-7]{1,3})+/g) ?? [];
+  return sequences.some((octals) => !isUtf8(decodeOctals(octals)));
 }
