@@ -1,6 +1,9 @@
 /** Validates the values that users pass directly to ZooKeeper and Java with `--set` and `--java-options`. Pure. */
 import { invalidValue, InvalidValueError, ZkdError } from '../../errors.js';
+import { findMisreading } from './misread-values.js';
 import { findValueProblem, isGarbledInZooCfg, isJavaProperty, isMovedToProperty } from './server-settings.js';
+import { findPropertySyntax, findSettingSyntax, type Syntax } from './setting-syntax.js';
+import { isSecretSetting } from '../../runtime/text/redact.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 /** zoo.cfg keys that zkd or ZooKeeper itself writes, and what to use instead. */
@@ -71,19 +74,24 @@ export function parseJavaOptions(input: string): string | null {
   return text;
 }
 
+/** Returns the names and values of the properties that Java options set. */
+function listJavaProperties(javaOptions: string | null): (readonly [string, string])[] {
+  const matches = (javaOptions ?? '').matchAll(/(?<!\S)-D([^=\s]+)=?(\S*)/g);
+  return Array.from(matches, ([, name = '', value = '']) => [name, value]);
+}
+
 /** Returns the keys and values that Java options give to ZooKeeper, without the prefix "zookeeper.". */
-const listZooKeeperProperties = (javaOptions: string | null): (readonly [string, string])[] =>
-  Array.from((javaOptions ?? '').matchAll(/-Dzookeeper\.([^=\s]+)=?(\S*)/g), ([, key = '', value = '']) => [
-    key,
-    value,
-  ]);
+function listZooKeeperProperties(javaOptions: string | null): (readonly [string, string])[] {
+  const properties = listJavaProperties(javaOptions).filter(([name]) => name.startsWith('zookeeper.'));
+  return properties.map(([name, value]) => [name.replace(/^zookeeper\./, ''), value]);
+}
 
 interface CustomSettings {
   readonly set?: Readonly<Record<string, string>>;
   readonly javaOptions?: string | null;
 }
 
-/** Returns warnings about values that have a surprising effect, or none. A warning never repeats the value. */
+/** Returns warnings about values that have a surprising effect, or none. A warning never reveals a secret. */
 export function findCustomSettingWarnings({ set = {}, javaOptions = null }: CustomSettings): string[] {
   const garbled = Object.entries(set).filter(
     ([key, value]) => isGarbledInZooCfg(value) && !isJavaProperty(key) && !isMovedToProperty(key, value),
@@ -93,8 +101,35 @@ export function findCustomSettingWarnings({ set = {}, javaOptions = null }: Cust
       ([key]) =>
         `Setting "${key}" has a backslash or a character outside ASCII, which ZooKeeper garbles when it rewrites zoo.cfg`,
     ),
+    ...findMisreadSettings(set),
+    ...findMisreadProperties(javaOptions),
     ...findJavaOptionWarnings(javaOptions),
   ];
+}
+
+function findMisreadSettings(set: Readonly<Record<string, string>>): string[] {
+  // An empty value removes the setting.
+  const entries = Object.entries(set).filter(([, value]) => value !== '');
+  return entries.flatMap(([key, value]) => {
+    const problem = describeMisreading(findSettingSyntax(key), key, value);
+    return problem === undefined ? [] : [`Setting "${key}" ${problem}`];
+  });
+}
+
+function findMisreadProperties(javaOptions: string | null): string[] {
+  // Java uses the last of several options for one property.
+  const values = new Map(listJavaProperties(javaOptions));
+  return [...values].flatMap(([name, value]) => {
+    const problem = describeMisreading(findPropertySyntax(name), name, value);
+    return problem === undefined ? [] : [`Java option -D${name} ${problem}`];
+  });
+}
+
+function describeMisreading(syntax: Syntax | undefined, key: string, value: string): string | undefined {
+  const misreading = syntax && findMisreading(syntax, value);
+  if (!misreading) return undefined;
+  const { problem, allowed, spelling = allowed } = misreading;
+  return `${problem}; write ${isSecretSetting(key, value) ? allowed : spelling}`;
 }
 
 function findJavaOptionWarnings(javaOptions: string | null): string[] {

@@ -151,10 +151,12 @@ export function digestAlgorithm(set: Readonly<Record<string, string>>): string {
   return hashName(configured) ?? DEFAULT_DIGEST;
 }
 
+export const hasDigitSeparators = (value: string): boolean => /^\d{1,3}([,_]\d{3})+$/.test(value);
+
 /** Returns why a setting cannot take effect with this value, or undefined. */
 export function findValueProblem(key: string, value: string): string | undefined {
   // If a number has separators, servers either do not start, or silently use the default.
-  if (/^\d{1,3}([,_]\d{3})+$/.test(value)) return 'write the number without separators';
+  if (hasDigitSeparators(value)) return 'write the number without separators';
   const isDigest = key.replace(/^zookeeper\./, '') === DIGEST_KEY && value !== '';
   return isDigest && hashName(value) === undefined
     ? 'the algorithm is not supported; use one such as SHA-256'

@@ -37,7 +37,7 @@ export function parseLifetimeMs(input: string, label: string): number {
 }
 
 /** Adds up the parts of a duration, in milliseconds. Returns 0 if the text is not a duration. */
-function sumMs(text: string): number {
+export function sumMs(text: string): number {
   const parts = DURATION.test(text) ? text.matchAll(/([\d.]+)\s*([a-z]+)/g) : [];
   const amountsMs = Array.from(parts, ([, amount, unit = '']) => Number(amount) * (DURATION_UNITS_MS[unit] ?? 0));
   return Math.round(amountsMs.reduce((sum, part) => sum + part, 0));
@@ -75,9 +75,7 @@ function withNanoseconds(time: number, fraction: string): string {
  * counts bytes.
  */
 export function parseBytes(input: string, label: string, minimum: number, maximum: number): number {
-  const match = /^(\d+(?:\.\d+)?|\.\d+)\s*([bkmg]?)i?b?$/i.exec(input.trim());
-  const unit = (match?.[2]?.toLowerCase() || 'b') as keyof typeof SIZE_UNITS;
-  const bytes = match ? Math.round(Number(match[1]) * SIZE_UNITS[unit]) : Number.NaN;
+  const bytes = readBytes(input.trim());
   if (!(bytes >= minimum && bytes <= maximum)) {
     throw invalidValue(
       label,
@@ -86,6 +84,13 @@ export function parseBytes(input: string, label: string, minimum: number, maximu
     );
   }
   return bytes;
+}
+
+/** Converts a size to bytes. Returns NaN if the text is not a size. */
+export function readBytes(text: string): number {
+  const match = /^(\d+(?:\.\d+)?|\.\d+)\s*([bkmg]?)i?b?$/i.exec(text);
+  const unit = (match?.[2]?.toLowerCase() || 'b') as keyof typeof SIZE_UNITS;
+  return match ? Math.round(Number(match[1]) * SIZE_UNITS[unit]) : Number.NaN;
 }
 
 /** Formats a size in the largest unit that divides it: `256m`, `1g`. */
