@@ -95,6 +95,7 @@ describe('a rejected flag or argument', () => {
     ['containers ls --format {{.Address}}', "zkd containers ls --json | jq -r '.containers[].address'"],
     ['containers ls --format={{.ID}}:{{.Port}}', String.raw`jq -r '.containers[] | "\(.id):\(.port)"'`],
     ['containers ls web --format {{.Port}} --cluster zk', 'zkd containers ls web --cluster zk --json | jq'],
+    ['znode find /a --format {{.Nothing}}', 'zkd znode find /a --json | jq .'],
     ['lock inspect --format {{.Held}}', 'zkd lock inspect --json | jq .'],
     ['cluster ls -o go-template={{.Name}}', "zkd cluster ls --json | jq -r '.clusters[].name'"],
     ['cluster inspect -f {{.State.Pid}}', 'zkd cluster inspect --json | jq .'],
@@ -102,6 +103,17 @@ describe('a rejected flag or argument', () => {
     const result = await run(line);
     expect(result).toMatchObject({ exitCode: 2, stdout: '', openings: [] });
     expect(suggestionsOf(result)).toEqual([expect.stringContaining(pointer), expect.stringMatching(/ --help$/)]);
+  });
+
+  it.each([
+    'znode find /a --delete --yes --format {{.Path}}',
+    'znode find /a -delete --format {{.Path}}',
+    'config status --prune -y --format {{.Path}}',
+    'config render a.hbs --out=a.conf --format {{.Path}}',
+    'cluster logs --yes --format {{.Line}}',
+  ])('in "%s" is not repeated, because the line can make changes', async (line) => {
+    const [hint] = suggestionsOf(await run(line));
+    expect(hint).toBe('zkd takes no template. Use --json, and filter it with jq');
   });
 
   it('is not told to use the opposite of a flag', async () => {

@@ -15,6 +15,13 @@ export function findCommandFacts(words: readonly string[]): CommandFacts | undef
   return matches.toSorted((a, b) => b.nameWords.length - a.nameWords.length)[0];
 }
 
+/** Returns whether a command makes changes if it gets these arguments. */
+export function makesChanges({ changes }: CommandRow, args: readonly string[]): boolean {
+  if (typeof changes === 'boolean') return changes;
+  const flags = args.map((word) => word.split('=')[0]);
+  return changes.some((name) => flags.includes(`--${name}`));
+}
+
 function listCommands({ commands, ...targetFlags }: CommandGroup): CommandFacts[] {
   return Object.entries(commands).flatMap(([name, row]) =>
     row ? [{ ...targetFlags, ...row, nameWords: name.split(' ') }] : [],

@@ -1,10 +1,11 @@
 /** Shows how jq does the job of the templates that users know from docker and kubectl. Pure. */
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { findCommandFacts } from '../command-table/find.js';
+import { findCommandFacts, makesChanges } from '../command-table/find.js';
 import { findJsonFields } from '../help/json-fields.js';
 
 const TEMPLATE = /\{\{.*\}\}|(?:^|=)(?:jsonpath|go-template|custom-columns)=/s;
 const FORMAT_FLAG = /^(?:--format|--output|-o|-f)(?:=|$)/;
+const CONSENT_FLAG = /^(?:--yes|-[a-zA-Z]*y[a-zA-Z]*)$/;
 const TEMPLATE_PREFIX = /^(?:-[-a-z]+=)?(?:go-template=|table )?/;
 const FIELD = /\{\{ *\.(\w+) *\}\}/g;
 /** Matches the text between fields that means the same in a string of jq, and needs no quoting in a shell. */
@@ -18,11 +19,18 @@ export function suggestJq(command: string, argv: readonly string[]): Suggestion 
   const template = argv[index];
   if (template === undefined) return undefined;
   const name = command.split(' ');
-  if (findCommandFacts(name)?.changes === true) return 'zkd takes no template. Use --json, and filter it with jq';
+  if (mayChange(name, argv)) return 'zkd takes no template. Use --json, and filter it with jq';
   const flagIndex = FORMAT_FLAG.test(template) ? index : index - 1;
   const others = argv.filter((word, position) => (position < flagIndex || position > index) && word !== '--json');
   const filter = toFilter(template.replace(TEMPLATE_PREFIX, ''), command);
   return advice`zkd takes no template, so use jq: ${cmd`zkd ${name} ${others} --json`} | jq ${filter}`;
+}
+
+function mayChange(name: readonly string[], argv: readonly string[]): boolean {
+  // A variable can select the change that this flag confirms.
+  if (argv.some((word) => CONSENT_FLAG.test(word))) return true;
+  const facts = findCommandFacts(name);
+  return facts !== undefined && makesChanges(facts, argv);
 }
 
 /** Translates the template if an object that is always in the document has all its fields. Otherwise selects all. */

@@ -4,7 +4,7 @@
  */
 import { KUBE_SETTINGS, type Remote } from '../../servers/remotes/index.js';
 import type { Advice, CommandLine, Suggestion } from '../../runtime/text/suggestion.js';
-import { findCommandFacts, type CommandFacts } from '../command-table/find.js';
+import { findCommandFacts, makesChanges, type CommandFacts } from '../command-table/find.js';
 import { ACCESS_FLAGS, OTHER_SIDE_FLAGS, withEngine, type CommandTarget, type TargetFlags } from './target-flags.js';
 import {
   DISCOVERY_FLAGS,
@@ -64,9 +64,7 @@ function splitCommand([program, ...words]: CommandLine): ZkdCommandLine | undefi
   return { ...facts, topic, args: ownWords.slice(facts.nameWords.length), child: words.slice(childStart) };
 }
 
-function isChanging({ changes, args }: ZkdCommandLine): boolean {
-  return typeof changes === 'boolean' ? changes : changes.some((name) => args.includes(`--${name}`));
-}
+const isChanging = (command: ZkdCommandLine): boolean => makesChanges(command, command.args);
 
 const takesTwoSides = ({ flags }: ZkdCommandLine): boolean => flags.includes('to-connect');
 
