@@ -107,7 +107,8 @@ Keep the admin permission for yourself. Without it, only the super user can chan
     const unchanged = plan.nodes.length - plan.changes;
     const describeCount = (nodes: number): string =>
       unchanged > 0 ? `${formatNodeCount(nodes)}; ${unchanged} already had it` : formatNodeCount(nodes);
-    const suggestedFlags = [...(yes ? ['--yes'] : []), ...(this.isDryRun ? ['--dry-run'] : [])];
+    // The suggested commands change other znodes, so they do not inherit --yes.
+    const suggestedFlags = this.isDryRun ? ['--dry-run'] : [];
     const question = `Replace the ACLs of "${path}" and everything below it (${formatNodeCount(plan.changes)})?`;
     const changed = await this.execute({
       steps: renderTreeAclPlan(plan),

@@ -23,6 +23,12 @@ describe('the warning that /zookeeper is skipped', () => {
     expect(stderr).not.toContain(digestId('bob:secret'));
   });
 
+  it('does not pass --yes on to the commands that it suggests', async () => {
+    const { stderr } = await setTree('/ world:anyone:ra --yes');
+    expect(stderr).toContain('zkd znode acl set /zookeeper/quota world:anyone:ra --recursive');
+    expect(stderr).not.toContain('--yes');
+  });
+
   it('is not printed for another tree, or under a chroot', async () => {
     for (const target of ['/t', '/ --connect zoo-1:2181/t']) {
       const { exitCode, stderr } = await setTree(`${target} world:anyone:ra --yes`);
@@ -36,7 +42,8 @@ describe('the warning that /zookeeper is skipped', () => {
     const own = ['/zookeeper', '/zookeeper/quota', '/zookeeper/quota/t/zookeeper_limits'];
     const { stderr } = await world.run('shell', [], { input: 'setAcl -R / world:anyone:r' });
     expect(untouched(own)).toEqual(own);
-    const input = stderr.match(/^ +acl set .*/gm)?.join('\n');
+    const lines = stderr.match(/^ +acl set .*/gm) ?? [];
+    const input = lines.map((line) => `${line} --yes`).join('\n');
     expect((await world.run('shell', [], { input })).exitCode).toBe(0);
     expect(untouched(own)).toEqual([]);
   });
