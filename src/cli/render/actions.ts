@@ -1,5 +1,6 @@
 /** Formats the actions on ensemble members for people. */
-import type { ActionResult, RemovalResult } from '../../cluster/index.js';
+import { parseVolumeName, type ActionResult, type RemovalResult } from '../../cluster/index.js';
+import { pluralize } from '../../runtime/text/plural.js';
 import type { Style } from '../terminal/style.js';
 
 /**
@@ -13,10 +14,24 @@ export function renderActions({ cluster, members }: ActionResult, verb: string, 
   return `${style.strong(cluster)}: ${outcome}`;
 }
 
-/** Returns the end of the last line if a removal has destroyed data. An ephemeral ensemble keeps no volumes. */
-export function mentionDeletedData({ members, volumes, kept, dryRun }: RemovalResult, removesVolumes: boolean): string {
-  const isDeleted = (removesVolumes && volumes.length > 0) || (members.length > 0 && kept.length === 0);
-  return isDeleted && !dryRun ? '; the data was deleted' : '';
+/** Returns the end of the last line if the removal of a whole ensemble has destroyed its data. */
+export function mentionDeletedData(result: RemovalResult, removesVolumes: boolean): string {
+  return hasDeletedData(result, removesVolumes) ? '; the data was deleted' : '';
+}
+
+/** Like {@link mentionDeletedData}, for the removal of some members. The others still have their copies. */
+export function mentionDeletedCopies(result: RemovalResult, removesVolumes: boolean): string {
+  if (!hasDeletedData(result, removesVolumes)) return '';
+  const containerIds = result.members.map(({ id }) => id);
+  const volumeIds = result.volumes.flatMap((volume) => parseVolumeName(result.cluster, volume)?.id ?? []);
+  const ids = [...new Set([...containerIds, ...volumeIds])].toSorted((a, b) => a - b);
+  return `; the data of ${pluralize(ids.length, 'member')} ${ids.join(', ')} was deleted`;
+}
+
+function hasDeletedData({ members, volumes, kept, dryRun }: RemovalResult, removesVolumes: boolean): boolean {
+  if (dryRun) return false;
+  // An ephemeral ensemble keeps no volumes.
+  return (removesVolumes && volumes.length > 0) || (members.length > 0 && kept.length === 0);
 }
 
 export function renderRemoval({ cluster, changed, members, volumes, dryRun }: RemovalResult): string {

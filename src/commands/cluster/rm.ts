@@ -6,7 +6,7 @@ import { advanced } from '../../cli/flags/common/help-group.js';
 import { membersFlag } from '../../cli/flags/cluster/member.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
-import { mentionDeletedData, renderRemoval } from '../../cli/render/actions.js';
+import { mentionDeletedCopies, mentionDeletedData, renderRemoval } from '../../cli/render/actions.js';
 import { removeContainers, type RemovalResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { missingOkFlag } from '../../cli/flags/common/missing-ok.js';
@@ -49,7 +49,8 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
       await this.warnIfContainerName(name, parsed.flags);
       return { cluster: name, changed: false, members: [], volumes: [], kept: [], dryRun, tookMs: 0 };
     }
-    this.output.print(renderRemoval(result) + mentionDeletedData(result, volumes));
+    const deletion = members.length > 0 ? mentionDeletedCopies(result, volumes) : mentionDeletedData(result, volumes);
+    this.output.print(renderRemoval(result) + deletion);
     return result;
   }
 }

@@ -21,6 +21,19 @@ describe('cluster rm', () => {
     expect(await world.engine.listContainers({})).toHaveLength(3);
   });
 
+  it('names the member of an ephemeral ensemble whose data was deleted', async () => {
+    await runCommand('cluster:up', ['short', '--ephemeral', '--client-port', 'auto'], world);
+    const { stdout } = await runCommand('cluster:rm', ['short', '--member', '2', '--force'], world);
+    expect(stdout).toBe('short: removed zkd-short-2; the data of member 2 was deleted\n');
+  });
+
+  it('names the members whose volumes were removed, including one without a container', async () => {
+    await runCommand('cluster:rm', ['zk', '--member', '1', '--force'], world);
+    const members = ['--member', '1', '--member', '3', '--member', '9', '--missing-ok'];
+    const { stdout } = await runCommand('cluster:rm', ['zk', ...members, '--volumes', '--force'], world);
+    expect(stdout).toMatch(/; the data of members 1, 3 was deleted\n$/);
+  });
+
   it('removes the members that a repeated flag or a variable selects', async () => {
     const { stdout, exitCode } = await runCommand('cluster:rm', ['--member', '1', '--member', '3', '--force'], world);
     expect({ stdout, exitCode }).toEqual({ stdout: 'zk: removed zkd-zk-1, zkd-zk-3\n', exitCode: 0 });
