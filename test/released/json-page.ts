@@ -47,7 +47,10 @@ large for a JSON number.
 ## Failures
 
 If a command fails, it prints this document instead of its result. It also prints the usual message on stderr, unless
-both streams are the same file or pipe, as with \`2>&1\`. [Exit codes](exit-codes.md) lists the values of \`error.code\`.`;
+both streams are the same file or pipe, as with \`2>&1\`. [Exit codes](exit-codes.md) lists the values of \`error.code\`.
+
+zkd cannot see a \`2>&1\` after \`docker run\`, \`docker exec\` or ssh, because they give it two separate streams.
+The merged output then also has the message, and is not valid JSON, so parse only stdout.`;
 
 const inCell = (text: string): string => text.replaceAll('|', '\\|');
 const fieldsOf = (fields: Fields): string =>
