@@ -3,6 +3,7 @@
  */
 import type { Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
+import { appendOutput } from '../../../runtime/text/error-output.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
 
@@ -43,7 +44,7 @@ async function run(
   const exec = await engine.attachExec(containerId, { command, hasInput: false });
   let output = '';
   const collectOutput = async (): Promise<ExecResult & { readonly startError: string | null }> => {
-    for await (const { data } of exec.output) output = `${output}${data.toString()}`.slice(-MAX_OUTPUT_LENGTH);
+    for await (const { data } of exec.output) output = appendOutput(output, data.toString(), MAX_OUTPUT_LENGTH);
     return { ...(await exec.end()), output: output.trim() };
   };
   try {
