@@ -117,13 +117,16 @@ The command waits for a rollout of the service to end. If the ensemble no longer
     return { connect: ofRemote.connect };
   }
 
+  #printPlannedVolume(volume: string): void {
+    // With an id of 64 digits, a terminal of 80 columns would break the line within a word.
+    if (this.context.stdout.isTTY) this.output.print([`volume ${volume}:`, '  would be removed']);
+    else this.output.print(`volume ${volume}: would be removed`);
+  }
+
   #printResult({ service, containers, removedVolumes = [], keptVolumes, keptBalancers }: ServiceRemoval): void {
     const outcome = this.isDryRun ? 'would be removed' : 'removed';
     for (const name of containers) this.output.summarize(`${this.output.style.stdout.strong(name)}: ${outcome}`);
-    // With an id of 64 digits, a terminal of 80 columns would break the line within a word.
-    const separator = this.context.stdout.isTTY ? '\n  ' : ' ';
-    if (this.isDryRun)
-      this.output.print(removedVolumes.flatMap((volume) => `volume ${volume}:${separator}${outcome}`.split('\n')));
+    if (this.isDryRun) for (const volume of removedVolumes) this.#printPlannedVolume(volume);
     for (const volume of keptVolumes) this.output.print(`volume ${volume}: kept`);
     for (const name of keptBalancers)
       this.output.printWarning(advice`Balancer "${name}" remains. To remove it: ${cmd`zkd lb rm ${name} --force`}`);

@@ -54,9 +54,10 @@ export async function readCondition(
   if (marks.has(`drained-${container.id}`)) return { kind: 'drained' };
   if (hasAnnouncedRestart(marks, container.id, context.session) && !marks.has(`replaced-${container.id}`))
     return { kind: 'pending', cause: '"zkd config sync" is restarting it' };
-  const isCrashing = isInCrashLoop(restartHistoryOf(container), CRASH_LOOP_RULES.distrust);
-  const failure = findEngineFailure(container, isCrashing ? { restarts: 0 } : undefined);
+  const failure = findEngineFailure(container);
   if (failure !== undefined) return { kind: 'failed', cause: failure };
+  if (isInCrashLoop(restartHistoryOf(container), CRASH_LOOP_RULES.distrust))
+    return { kind: 'failed', cause: describeContainerState({ kind: 'restarted', exitCode: null }) };
   if (isDrained(marks, container.id)) return { kind: 'drained' };
   try {
     const cause = await findObstacle(await findInstance(container.id, context), context);
