@@ -126,6 +126,13 @@ module.exports = {
       from: { path: '^src/operations/doctor/' },
       to: { path: '^src/engine/' },
     },
+    {
+      name: 'doctor-examines-without-checks',
+      comment: 'examine/ reads the facts, and checks/ decides what they mean',
+      severity: 'error',
+      from: { path: '^src/operations/doctor/examine/' },
+      to: { path: '^src/operations/doctor/(checks|causes|conclusion)/' },
+    },
     only('dockerode', '^src/engine/docker/client\\.ts$'),
     only('zookeeper', '^src/zookeeper/npm-client/'),
     only('@peculiar/x509', '^src/cluster/member/certificates\\.ts$'),

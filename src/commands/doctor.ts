@@ -1,5 +1,5 @@
 import type { InferredFlags } from '@oclif/core/interfaces';
-import { boolean, custom, option, string } from '@oclif/core/flags';
+import { boolean, option, string } from '@oclif/core/flags';
 import { SessionCommand } from '../cli/base/session-command.js';
 import { adminFlag } from '../cli/flags/target/session.js';
 import { renderMetrics } from '../cli/render/doctor-metrics.js';
@@ -11,7 +11,6 @@ import {
   examineProject,
   examineSavedLogs,
   createReport,
-  parseSince,
   reportEngineFailure,
   mapAdvice,
   type Conclusion,
@@ -28,6 +27,7 @@ import { ignoreError } from '../runtime/ignore-error.js';
 import { unlessAborted } from '../runtime/process/interruption.js';
 import { TARGET_FLAGS } from '../cli/flags/target/names.js';
 import { clusterArgumentWith } from '../cli/flags/target/cluster.js';
+import { logSinceFlag } from '../cli/flags/common/log-since.js';
 
 interface DoctorResult {
   readonly conclusion: Conclusion<string>;
@@ -82,12 +82,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
       helpValue: 'FILE',
       summary: 'Read a saved log of a server or client, or - for stdin. Can be repeated.',
     }),
-    since: custom({
-      helpValue: 'DURATION|TIME',
-      dependsOn: ['log'],
-      parse: async (input) => parseSince(input, Date.now()),
-      summary: 'Ignore lines of saved logs before this time, or older than this (10m).',
-    })(),
+    ...logSinceFlag,
     all: boolean({ summary: 'Show every check and log message.' }),
     strict: boolean({ summary: 'Exit with 10 for warnings, too.' }),
     output: option({

@@ -20,17 +20,11 @@ import * as tree from './checks/tree.js';
 import * as operations from './checks/operations.js';
 import type { SavedLogs } from './examine/examine-saved-logs.js';
 import type { Facts } from './facts.js';
-import {
-  combineFindings,
-  unknownBecause,
-  type Check,
-  type CheckId,
-  type Finding,
-  type OptionalCheck,
-} from './finding.js';
+import { combineFindings, unknownBecause, type Check, type Finding, type OptionalCheck } from './finding.js';
 import type { CheckFinding } from './conclusion/ranking.js';
 import { checkApplications } from './project/check-applications.js';
 import { checkEarlierData } from './project/check-earlier-data.js';
+import type { CheckId } from './ids.js';
 
 const CHECKS: Readonly<Record<Exclude<CheckId, 'client-log'>, Check | OptionalCheck>> = {
   quorum: checkQuorum,

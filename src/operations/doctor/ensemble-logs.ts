@@ -1,6 +1,6 @@
 /** Joins the logs of an ensemble's members, with what their containers, pods and metrics show about restarts. Pure. */
 import { EnsembleHistory, type MemberLog, type ProcessEvent } from '../../servers/server-log/elections/index.js';
-import type { LogAnalysis } from '../../servers/server-log/index.js';
+import { findExpiries, RECENT_LOG_MS, type Expiry, type LogAnalysis } from '../../servers/server-log/index.js';
 import type { ServerRuntime } from '../../servers/access/index.js';
 import type { Period } from '../../zookeeper/files/index.js';
 import type { SavedLog } from './examine/examine-saved-logs.js';
@@ -76,3 +76,9 @@ function describeCrash({ pod, isOutOfMemory, exitCode, restarts }: ServerRuntime
   // The engine forgets the exit code when it restarts a container, and resets the count when a user does.
   return restarts > 0 ? 'exited unexpectedly, and its container was restarted' : undefined;
 }
+
+/** Returns the recent expiries. Sessions from before a startup or a restore have no client that could keep them. */
+export const selectRecentExpiries = ({ members, nowMs }: EnsembleLogs): Expiry[] =>
+  findExpiries(members.map(({ entries }) => entries)).filter(
+    ({ timeMs, isLeftover }) => !isLeftover && !(nowMs - timeMs > RECENT_LOG_MS),
+  );

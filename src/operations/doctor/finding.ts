@@ -6,7 +6,7 @@ import type { Unavailable } from '../../servers/access/index.js';
 import { suggestWhitelist } from './suggest-change.js';
 import { WHITELIST_KEY } from '../../zookeeper/index.js';
 import { cmd, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
-import type { LogFinding } from '../../servers/server-log/index.js';
+import type { FindingKind, FindingName } from './ids.js';
 
 /** The statuses of a check, the worst first. An unknown result never counts as passed. */
 export const STATUSES = ['fail', 'warn', 'unknown', 'pass'] as const;
@@ -204,45 +204,3 @@ export function unknownWithoutTree({ tree, servers }: Facts, known: string): Fin
   if (!servers.some(({ hasCommitted }) => hasCommitted)) return NO_RESPONSE;
   return unknown(`${known}; the full check requires reading the whole tree`, cmd`zkd doctor --deep`);
 }
-
-/** The ids of the checks must not change, because scripts rely on them. */
-export type CheckId =
-  | 'quorum'
-  | 'pods'
-  | 'containers'
-  | 'log'
-  | 'copies'
-  | 'one-ensemble'
-  | 'settings'
-  | 'non-members'
-  | 'writes'
-  | 'same-data'
-  | 'elections'
-  | 'catch-up'
-  | 'disk'
-  | 'persistence'
-  | 'memory'
-  | 'file-descriptors'
-  | 'slow-disk'
-  | 'load'
-  | 'connections'
-  | 'watches'
-  | 'session-timeouts'
-  | 'expired-sessions'
-  | 'ephemerals'
-  | 'tree-size'
-  | 'large-znodes'
-  | 'counters'
-  | 'open-access'
-  | 'certificates'
-  | 'security'
-  | 'release'
-  | 'monitoring'
-  | 'earlier-data'
-  | 'applications'
-  | 'client-log';
-
-/** A name that is more specific than the id of a check. */
-type FindingKind = LogFinding['kind'] | 'no-response' | 'log-symptom' | 'cpu' | 'host-load' | 'lost-data';
-
-export type FindingName = CheckId | FindingKind;

@@ -5,7 +5,8 @@ import { findOutageCauses } from './causes/outage.js';
 import { SAVE_LOGS } from './checks/ensemble.js';
 import { adaptFixes } from './conclusion/all-servers.js';
 import { conclude, MAX_LINES, type Conclusion, type ServerLabel } from './conclusion/conclude.js';
-import { describeLiveState, describeSavedState } from './conclusion/state.js';
+import { describeSavedState } from './conclusion/saved-state.js';
+import { describeLiveState } from './conclusion/state.js';
 import { measureOutage } from './conclusion/outage.js';
 import { addLastOutage, describeLastOutage, suggestTrace } from './conclusion/past-outage.js';
 import { isCause, rankFindings, type CheckFinding, type Problem } from './conclusion/ranking.js';
@@ -13,12 +14,10 @@ import { withStopBeforeRestore } from './conclusion/stop-applications.js';
 import { runChecksWithLogs } from './diagnose.js';
 import type { SavedLogs } from './examine/examine-saved-logs.js';
 import type { Facts } from './facts.js';
-import { fail, type Finding, type Outcome } from './finding.js';
+import type { Finding, Outcome } from './finding.js';
 import { labelOf } from './members.js';
 import { listFailingServices } from './project/check-applications.js';
 import { noteEarlierData } from './project/check-earlier-data.js';
-import { hasCode, hasReason, ZkdError } from '../../errors.js';
-import { FULL_ENGINE_DISK } from './causes/container.js';
 
 export interface CheckResult<Text = Suggestion> extends Outcome<Text> {
   readonly id: string;
@@ -117,26 +116,4 @@ function createLabels(facts: Facts | undefined, logs: SavedLogs): ServerLabel {
   if (!facts && logs.servers.length + logs.clients.length === 1) return () => undefined;
   const labels = new Map(facts?.servers.map((server) => [server.name, labelOf(server)]));
   return (name) => labels.get(name) ?? name;
-}
-
-const BYPASS_ENGINE =
-  "Read the engine's log. To check the servers without the engine, pass their addresses to --connect";
-
-/** Builds the report for an engine that fails before zkd has found the servers. Throws any other error again. */
-export function reportEngineFailure(error: unknown): Report {
-  if (!(error instanceof ZkdError) || !('engine' in error.details) || !hasCode(error, 'failure')) throw error;
-  const known = hasReason(error, 'disk-full') ? FULL_ENGINE_DISK : undefined;
-  const nextSteps = known?.fixes ?? [BYPASS_ENGINE];
-  return {
-    conclusion: {
-      state: 'unknown',
-      summary: 'the engine has failed to describe the servers',
-      causes: known ? [known.cause] : [],
-      evidence: known ? [] : [error.message],
-      nextSteps,
-    },
-    checks: [{ id: 'containers', ...fail(error.message, ...nextSteps) }],
-    notes: [],
-    urgentChecks: undefined,
-  };
 }

@@ -2,9 +2,9 @@
 import { formatCount } from '../../../runtime/text/plural.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import type { Reason } from '../../../servers/server-log/elections/index.js';
-import { findExpiries, RECENT_LOG_MS, type Expiry } from '../../../servers/server-log/index.js';
+import { RECENT_LOG_MS, type Expiry } from '../../../servers/server-log/index.js';
 import { hostOf } from '../../../servers/sessions/index.js';
-import { joinLiveLogs, joinSavedLogs, type EnsembleLogs } from '../ensemble-logs.js';
+import { joinLiveLogs, joinSavedLogs, selectRecentExpiries, type EnsembleLogs } from '../ensemble-logs.js';
 import type { SavedLogs } from '../examine/examine-saved-logs.js';
 import type { Facts } from '../facts.js';
 import { isLeader, metricOf, NO_RESPONSE, pass, unknown, warn, type Check, type Finding } from '../finding.js';
@@ -16,12 +16,6 @@ const MAX_NAMED_CLIENTS = 3;
 const PERIOD = `in the last ${RECENT_LOG_MS / 60_000} minutes`;
 const CHECK_CLIENTS =
   'Look for long pauses, a CPU limit or a lost network in these clients, and check that they close their sessions before they exit';
-
-/** Returns the recent expiries. Sessions from before a startup or a restore have no client that could keep them. */
-export const selectRecentExpiries = ({ members, nowMs }: EnsembleLogs): Expiry[] =>
-  findExpiries(members.map(({ entries }) => entries)).filter(
-    ({ timeMs, isLeftover }) => !isLeftover && !(nowMs - timeMs > RECENT_LOG_MS),
-  );
 
 export const checkExpiredSessions: Check = (facts) =>
   reportExpiries(joinLiveLogs(facts), facts.clientNames) ?? checkWithoutLoggedExpiries(facts);

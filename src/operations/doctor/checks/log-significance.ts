@@ -1,20 +1,14 @@
 /** Decides what a finding in a log means for the conclusion. Pure. */
 import type { LogAnalysis, LogFinding } from '../../../servers/server-log/index.js';
 import type { Facts } from '../facts.js';
-import {
-  OUTAGE_SYMPTOMS,
-  ranked,
-  STALL_SYMPTOMS,
-  type Finding,
-  type FindingName,
-  type Significance,
-} from '../finding.js';
+import { OUTAGE_SYMPTOMS, ranked, STALL_SYMPTOMS, type Finding, type Significance } from '../finding.js';
 import { findMember, isHostOf, isResponding, labelOf, readMemberLines } from '../members.js';
 import { hasFreeSpace } from '../overrule-log.js';
 import type { ServerFacts } from '../server-facts.js';
 import { suggestProtectingSurvivor } from '../unreachable.js';
 import type { LogGroup } from '../../../servers/server-log/catalog/index.js';
 import type { EnsembleHistory } from '../../../servers/server-log/elections/index.js';
+import type { FindingName } from '../ids.js';
 
 const SYMPTOM_KINDS: readonly LogFinding['kind'][] = ['sync-timeout', 'init-timeout', 'peer-unreachable', 'exception'];
 const PEER_SYMPTOMS: readonly FindingName[] = ['quorum', 'containers', ...STALL_SYMPTOMS];

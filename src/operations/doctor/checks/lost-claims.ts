@@ -1,26 +1,15 @@
 /** Recognises an ensemble that has lost all claims. It looks like a new one, but its StatefulSet is old. Pure. */
 import { advice } from '../../../runtime/text/suggestion.js';
-import { ifAvailable, Unavailable } from '../../../servers/access/index.js';
-import { findOldestTransaction, isFirstTransaction, type Inventory } from '../../../zookeeper/files/index.js';
+import { Unavailable } from '../../../servers/access/index.js';
 import type { Facts } from '../facts.js';
 import { fail, ranked, unknownBecause, type Finding } from '../finding.js';
 import { hasEmptyTree } from '../members.js';
-import type { ServerFacts } from '../server-facts.js';
 import { formatAgo } from './age.js';
 import { RESTORE } from '../unreachable.js';
+import { listOldestTransactions, startsFromNothing } from '../first-transactions.js';
 
 /** How far the clock of a node may be behind that of the API server. */
 const MAX_CLOCK_SKEW_MS = 10_000;
-
-const listOldestTransactions = (servers: readonly ServerFacts[]): NonNullable<Inventory['origin']>[] =>
-  servers.flatMap(({ files }) => {
-    const copy = ifAvailable(files?.copy);
-    return (copy && findOldestTransaction(copy.inventory)) ?? [];
-  });
-
-/** A server that got its data from another one, or from a restore, has not logged the first of all transactions. */
-export const startsFromNothing = (servers: readonly ServerFacts[]): boolean =>
-  servers.every(hasEmptyTree) || listOldestTransactions(servers).some(({ zxid }) => isFirstTransaction(zxid));
 
 export function checkLostClaims({ servers, replacedClaims, nowMs }: Facts): Finding[] {
   if (!replacedClaims || !startsFromNothing(servers)) return [];

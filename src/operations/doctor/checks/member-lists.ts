@@ -1,4 +1,4 @@
-/** Checks that the server.N lines of all servers lead to the same members, and that each id runs only once. Pure. */
+/** Checks that the server.N lines of all servers lead to the same members. Pure. */
 import { inNewContainers, type Suggestion } from '../../../runtime/text/suggestion.js';
 import {
   compareMemberLists,
@@ -14,18 +14,9 @@ import { MEMBERS_KEY } from '../../../servers/images/index.js';
 import { variableFor } from '../definition/config-source.js';
 import { findPendingLines, reportsSettings, suggestRestarts } from '../changed-config.js';
 import { isLeader, ranked, unknown, warn, type Finding } from '../finding.js';
-import {
-  findActualId,
-  findExpectedId,
-  isAvailable,
-  isResponding,
-  labelOf,
-  readMemberLines,
-  toListingServer,
-} from '../members.js';
+import { isAvailable, toListingServer } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { andRecreate, IN_POD_TEMPLATE } from '../suggest-change.js';
-import type { Facts } from '../facts.js';
 
 type Listing = ListingServer & { readonly facts: ServerFacts };
 
@@ -111,32 +102,3 @@ export function findMissingRestarts(servers: readonly ServerFacts[]): Finding[] 
     return ranked(warn(`${message}, so an election can fail`, fix), { rank: 'fact', namesServers: true });
   });
 }
-
-const SWITCH_OFF =
-  'Switch off the one that was replaced, make sure that it cannot start again, and remove it from --connect';
-
-/** Finds an old server that still runs next to its replacement. */
-export function findDuplicateIds({ servers, identity }: Facts): Finding[] {
-  // Separate ensembles have the same ids.
-  if (servers.filter(isLeader).length > 1 || (identity?.ensembles?.length ?? 0) > 1) return [];
-  const ids = new Set(servers.flatMap(readMemberLines).map(({ id }) => id));
-  // Without a surplus server, one of the two has a wrong myid, and is needed under another.
-  if (servers.length <= ids.size) return [];
-  return [...ids].flatMap((id) => {
-    const twins = servers.filter((server) => runsAs(server, id));
-    // Two addresses may lead to the same server.
-    const processes = new Set(twins.map((twin) => [twin.processFacts?.process?.pid, ...listHosts([twin], id)].join()));
-    if (processes.size < 2) return [];
-    const others = servers.filter((server) => !twins.includes(server));
-    const listed = listHosts(others, id).join(' or ');
-    const message = `${twins.map(labelOf).join(' and ')} run with the same myid ${id}${listed && `, which the other members list at ${listed}`}`;
-    return ranked(warn(message, SWITCH_OFF), { rank: 'fact', namesServers: true, explains: ['duplicate-id'] });
-  });
-}
-
-const runsAs = (server: ServerFacts, id: number): boolean =>
-  isResponding(server) && findActualId(server) === id && (findExpectedId(server) ?? id) === id;
-
-const listHosts = (servers: readonly ServerFacts[], id: number): string[] => [
-  ...new Set(servers.flatMap(readMemberLines).flatMap((line) => (line.id === id ? line.host : []))),
-];

@@ -7,7 +7,8 @@ import type { Facts } from '../facts.js';
 import { combineFindings, NO_RESPONSE, pass, unknown, warn, type Check, type Finding } from '../finding.js';
 import { readConfiguredMembers } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
-import { findAddressDifferences, findDuplicateIds, findMissingRestarts } from './member-lists.js';
+import { findDuplicateIds } from './duplicate-ids.js';
+import { findAddressDifferences, findMissingRestarts } from './member-lists.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
 
 /** The values that are known of one server. */

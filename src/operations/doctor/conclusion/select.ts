@@ -5,7 +5,7 @@
 import { replacesData, suggestsCommand, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { Outage } from './outage.js';
 import { causesOutage, explains, isCause, listServers, type Problem } from './ranking.js';
-import type { FindingName } from '../finding.js';
+import type { FindingName } from '../ids.js';
 
 const UNABLE_TO_STOP: readonly FindingName[] = [
   // These only show that a server has failed.

@@ -20,7 +20,6 @@ import {
   type SavedSource,
 } from '../../../servers/server-log/index.js';
 import { formatCount } from '../../../runtime/text/plural.js';
-import { parsePointInTime } from '../../../runtime/text/quantities.js';
 
 export interface SavedLog {
   /** The name of the file, or of the pod or container if the file has the logs of several. */
@@ -110,7 +109,7 @@ function findAuthor(source: SavedSource, { findings }: LogAnalysis, isAlone: boo
   return mayBeServer && findings.some(({ kind }) => EARLY_FAULTS.includes(kind)) ? 'launcher' : 'unknown';
 }
 
-interface Since {
+export interface Since {
   readonly timeMs: number;
   /** Whether the user gave no time zone, so that the time is compared with the timestamps as the log shows them. */
   readonly usesLogClock: boolean;
@@ -127,16 +126,6 @@ interface TrackedSource {
   readonly outage: PastOutage | undefined;
   /** What was left out. */
   readonly notes: readonly string[];
-}
-
-const WITHOUT_ZONE = /^(\d{4}-\d\d-\d\d)(?:[T ]([\d:.]+))?$/;
-
-export function parseSince(input: string, nowMs: number): Since {
-  // log4j writes a comma before the milliseconds.
-  const text = input.trim().replace(/(?<=:\d\d),/, '.');
-  const time = parsePointInTime(text, 'Time', nowMs);
-  const [, day, clock = '00:00'] = WITHOUT_ZONE.exec(text) ?? [];
-  return { timeMs: Date.parse(day ? `${day}T${clock}Z` : time), usesLogClock: day !== undefined };
 }
 
 async function readSources(file: string, stdin: InputChunks, since: Since | undefined): Promise<TrackedSource[]> {

@@ -11,7 +11,7 @@ import {
 } from '../../../servers/client-log/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { searchEarlierData, type EarlierData } from '../../data/index.js';
-import type { DoctorRequest } from '../examine/examine.js';
+import type { DoctorRequest } from '../examine/request.js';
 import type { Facts } from '../facts.js';
 import { hasEmptyTree, isAvailable, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';

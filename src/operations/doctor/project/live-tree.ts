@@ -2,7 +2,7 @@
 import { limitOf } from '../../../servers/access/index.js';
 import { findClueIn, type DataClue } from '../../../servers/client-log/index.js';
 import { formatServer, unlessMissing, type ZooKeeperSession } from '../../../zookeeper/index.js';
-import type { DoctorRequest } from '../examine/examine.js';
+import type { DoctorRequest } from '../examine/request.js';
 import type { Facts } from '../facts.js';
 import { isAvailable } from '../members.js';
 
