@@ -101,7 +101,7 @@ describe('--docker', () => {
     it('does not wait that long if their configurations show that they are unrelated', async () => {
       await startBoth(CONFIG);
       const startedAt = performance.now();
-      expect(await listChoices('znode ls / --docker shop --timeout 60s', 2)).toEqual(NAMES);
+      expect(await listChoices('znode ls / --docker shop --timeout 60s', 2)).toEqual(['shop/a', 'shop/b']);
       expect(performance.now() - startedAt).toBeLessThan(30_000);
     });
   });
@@ -109,7 +109,18 @@ describe('--docker', () => {
   it.each([CONFIG, listing('localhost'), listing('0.0.0.0')])('lists unrelated servers with %j', async (config) => {
     await add('shop/a', config);
     await add('shop/b', config);
-    expect(await listChoices('znode create /x --docker shop', 2)).toEqual(['shop-a', 'shop-b']);
+    expect(await listChoices('znode create /x --docker shop', 2)).toEqual(['shop/a', 'shop/b']);
+  });
+
+  it('offers a service only if that selects none of the unrelated servers', async () => {
+    await add('shop/a');
+    await add('shop/b');
+    await add('shop/b', CONFIG, { name: 'shop-b-2' });
+    const choices = await listChoices('znode ls / --docker shop', 2);
+    expect(choices).toEqual(['shop/a', 'shop-b', 'shop-b-2']);
+    const selected: string[][] = [];
+    for (const choice of choices) selected.push(await select(choice));
+    expect(selected).toEqual([['shop-a:2181'], ['shop-b:2181'], ['shop-b-2:2181']]);
   });
 
   it('lists working choices for the name of both a project and a container', async () => {

@@ -102,14 +102,22 @@ export function severalEnsemblesError(
   request: Request,
 ): ZkdError {
   const ensembles = groups.map((group) => group.map(({ container }) => container.name));
-  // A container that has the name of its project can be selected only by its id.
-  const valueOf = ({ container: { id, name } }: ContainerServer): string =>
-    name === request.name ? id.slice(0, 12) : name;
-  const suggestions = groups.flatMap(([first], index) =>
-    first ? suggestChoice(ensembles[index]?.join(', ') ?? '', valueOf(first), request) : [],
-  );
+  const suggestions = groups.flatMap((group, index) => {
+    const [first] = group;
+    if (!first) return [];
+    const others = groups.flat().filter((server) => !group.includes(server));
+    return suggestChoice(ensembles[index]?.join(', ') ?? '', nameTarget(first, others, request), request);
+  });
   return new ZkdError('usage', `The servers of ${description} do not list each other as members: choose one`, {
     suggestions,
     details: { docker: request.name, ensembles },
   });
+}
+
+/** Returns a name that selects none of the others. A service is best, because the doctor then reads its project. */
+function nameTarget({ container }: ContainerServer, others: readonly ContainerServer[], request: Request): string {
+  const service = serviceOf(container);
+  if (service !== undefined && others.every((other) => serviceOf(other.container) !== service)) return service;
+  // A container that has the name of its project can be selected only by its id.
+  return container.name === request.name ? container.id.slice(0, 12) : container.name;
 }
