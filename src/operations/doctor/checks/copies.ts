@@ -33,6 +33,7 @@ import {
   labelOf,
   listStandalone,
   readMemberLines,
+  setupOf,
 } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { stockOf, type ExaminedCopy } from '../stock.js';
@@ -127,13 +128,32 @@ function checkServedCopies({ copies }: Copies, comparison: Comparison, facts: Fa
 function checkEmptyTree({ servers }: Facts): Finding | undefined {
   if (!servers.every(hasEmptyTree)) return undefined;
   const refusesClients = servers.some((server) => hasLogged(server, 'client-ahead'));
+  const checkDataDir = suggestOldDataDir(servers);
   if (!refusesClients)
     return pass(
       'the ensemble has no znodes',
+      ...checkDataDir,
       advice`If it has lost its volumes, first stop any ${ANY_APPLICATION}, and then run: ${RESTORE}`,
     );
-  return dataFailure('the ensemble has no znodes, and refuses clients that have seen later writes', [RESTORE]);
+  return dataFailure('the ensemble has no znodes, and refuses clients that have seen later writes', [
+    ...checkDataDir,
+    RESTORE,
+  ]);
 }
+
+/** zkd does not know the earlier settings of a server. The folders of its own members never change. */
+function suggestOldDataDir(servers: readonly ServerFacts[]): string[] {
+  if (servers.some(({ runtime }) => runtime?.ensemble !== undefined)) return [];
+  const folders = new Set(servers.flatMap((server) => findDataDir(server) ?? []));
+  const present = folders.size > 0 ? ` to ${formatList(folders)}` : '';
+  // An empty member that keeps running could be elected, and would overwrite the old data.
+  const stop = `stop any ${ANY_APPLICATION}, and all servers`;
+  return [`If dataDir was changed${present}, the data is still in the old folder: ${stop}, and then set it back`];
+}
+
+/** The response to "conf" names the folder of the files, which is below dataDir. */
+const findDataDir = (server: ServerFacts): string | undefined =>
+  setupOf(server)?.dataFolders[0] ?? server.settings.get('dataDir')?.replace(/\/version-2$/, '');
 
 /** Returns why a server cannot load its files. */
 function findDamage(server: ServerFacts, stock: Copies): string | undefined {

@@ -363,7 +363,9 @@ describe('the conclusion', () => {
     const location = { folders: new Map(), read: () => Readable.from([]) };
     const copy = { name: 'zoo', inventory, settings: new Map(), members: new Map(), dataFolders: ['/data'], location };
     const empty = { files: { copy }, ...status({ nodeCount: 5 }) };
-    expect(concludeFrom([empty, empty, empty])).toMatch(/^Healthy.*no znodes.\nNext: Nothing, if .*cluster restore/);
+    expect(concludeFrom([empty, empty, empty])).toMatch(
+      /^Healthy.*no znodes.\nNext: Nothing, if .*dataDir was changed to \/data,.*\n.*cluster restore/,
+    );
   });
 
   it('has no step for a healthy server whose files could not be read', () => {

@@ -158,7 +158,10 @@ describe('a new ensemble', () => {
     expect(await diagnose([await startEmpty(1, own)])).toEqual({
       state: 'healthy',
       causes: '',
-      steps: [expect.stringMatching(/^Nothing, if it is new .* cluster restore/)],
+      steps: [
+        expect.stringMatching(/^Nothing, if it is new .* dataDir was changed to \/data,/),
+        expect.stringContaining('cluster restore'),
+      ],
     });
   });
 
@@ -192,7 +195,7 @@ describe('a new ensemble', () => {
     await leaveVolume(OLD_LOGS, LOGS);
     await leaveVolume('c'.repeat(64), { ...SNAPSHOTS, startedAt: EARLIER + 100 });
     const { steps } = await diagnose([await startEmpty(1), await startEmpty(2)]);
-    expect(steps.map((step) => /--from-volume (.)/.exec(step)?.[1])).toEqual(['a', 'c', undefined]);
+    expect(steps.map((step) => /--from-volume (.)/.exec(step)?.[1])).toEqual(['a', 'c', undefined, undefined]);
   });
 
   it('gets the same guess while another zkd reads those volumes', async () => {
