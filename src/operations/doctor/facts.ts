@@ -100,6 +100,8 @@ export interface Facts {
    */
   readonly lostZnodes?: ReadonlyMap<string, readonly string[]>;
   readonly tree?: TreeFacts;
+  /** Whether the walk through the tree was requested, but has failed. */
+  readonly isTreeUnreadable?: boolean;
   /** Servers that follow the leader without being members. Their count may be 0. */
   readonly nonMembers?: NonMemberFacts;
   /** The warnings of `cluster status` about ports, keys and users. Undefined unless zkd manages the ensemble. */

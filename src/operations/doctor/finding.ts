@@ -39,6 +39,8 @@ export interface Significance {
   readonly namesServers?: boolean;
   /** Whether the fixes move the data to named volumes, so that a new container needs no other precaution. */
   readonly movesData?: boolean;
+  /** Whether an unknown result only needs `--deep`. */
+  readonly needsDeep?: boolean;
   /** A name for `explains` that is more specific than the id of the check, such as the kind of a log finding. */
   readonly kind?: FindingKind;
   /** The checks and kinds whose findings follow from this one, if they are ranked lower and concern its server. */
@@ -199,8 +201,10 @@ export const unknownBecause = ({ reason, fix }: Pick<Unavailable, 'reason' | 'fi
   fix === undefined ? unknown(reason) : unknown(reason, fix);
 
 /** Returns the finding of a check that needs the whole tree. `known` says what was found without it. */
-export function unknownWithoutTree({ tree, servers }: Facts, known: string): Finding {
+export function unknownWithoutTree({ tree, isTreeUnreadable, servers }: Facts, known: string): Finding {
   if (tree) return unknown(`${known}; ACLs hide part of the tree`, 'Pass credentials with --auth-file');
   if (!servers.some(({ hasCommitted }) => hasCommitted)) return NO_RESPONSE;
-  return unknown(`${known}; the full check requires reading the whole tree`, cmd`zkd doctor --deep`);
+  if (isTreeUnreadable) return unknown(`${known}; the tree cannot be read`, cmd`zkd znode du /`);
+  const finding = unknown(`${known}; the full check requires reading the whole tree`, cmd`zkd doctor --deep`);
+  return ranked(finding, { needsDeep: true });
 }

@@ -5,7 +5,7 @@ import { keepsCrashing } from '../checks/crashes.js';
 import { describeVotes, hasUnequalVotes } from '../checks/quorum.js';
 import { rejectsConnections } from '../checks/log.js';
 import type { Facts } from '../facts.js';
-import { metricOf } from '../finding.js';
+import { metricOf, partsOf } from '../finding.js';
 import { hasQuorum, isAvailable, isResponding, listStandalone } from '../members.js';
 import { findUnreachableMachine } from '../unreachable.js';
 import type { State } from './conclude.js';
@@ -79,11 +79,17 @@ function describeServing(facts: Facts, checks: readonly CheckFinding[], problems
   if (followers + 1 < facts.voters)
     return report('degraded', `, but the leader has only ${followers} of ${facts.voters - 1} followers`);
   if (urgent.length > 0) return report('serving', ', but there are signs of a recent problem');
-  const skipped = checks.filter(({ status }) => status === 'unknown').length;
+  const skipped = checks.filter((check) => check.status === 'unknown' && !needsOnlyDeep(check)).length;
   const notes = [describeWarnings(problems), skipped > 0 ? `. ${formatCount(skipped, 'check')} could not be made` : ''];
   const isVerified = facts.servers.filter(({ hasCommitted }) => hasCommitted).length >= facts.voters;
   return report(isVerified ? 'healthy' : 'serving', notes.join(''));
 }
+
+/** These checks are incomplete on every ensemble without `--deep`, so that says nothing about this one. */
+const DEEP_CHECKS = ['large-znodes', 'counters'];
+
+const needsOnlyDeep = (check: CheckFinding): boolean =>
+  DEEP_CHECKS.includes(check.id) && partsOf(check).every(({ significance }) => significance?.needsDeep);
 
 function describeWarnings(problems: readonly Problem[]): string {
   if (problems.some(({ check }) => check === 'persistence'))

@@ -116,6 +116,7 @@ async function examineEnsemble(
     membership: check.membership,
     statusFixes: own ? suggestions : [],
     tree,
+    isTreeUnreadable: request.treeObserver !== undefined && tree === undefined,
     ...sessions,
     clientNames: await nameExpiredClients(servers, context),
     nonMembers: await examineNonMembers(check, servers, context),
