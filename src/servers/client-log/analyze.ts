@@ -32,6 +32,8 @@ export interface ClientAnalysis {
   readonly entries: readonly LogEntry[];
   /** The problems of the last ten minutes that had any. Causes come first. */
   readonly problems: readonly ClientProblem[];
+  /** The other problems of that period. They say nothing new, but can show that a failure lasts. */
+  readonly consequences: readonly ClientProblem[];
   readonly connects: readonly Connect[];
   /** The entries about a failed authentication after which the client has worked without SASL. */
   readonly saslFallbacks: ReadonlySet<LogEntry>;
@@ -44,9 +46,11 @@ const MAX_PROBLEMS = 4;
 const VAGUE_FAMILIES = ['disconnected', 'handshake-closed', 'reconnect-closed', 'no-response', 'connect-timeout'];
 /** A client that does not authenticate gets these errors. */
 const DENIALS = ['no-auth', 'invalid-acl', 'auth-required'];
+const LOGIN_FAILURES = ['kerberos-principal', 'kerberos-clock', 'kerberos-ticket', 'jaas-login', 'sasl-fips'];
+const AUTHENTICATION_FAMILIES = [...LOGIN_FAILURES, 'jaas-section', 'auth-failed', 'auth-required'];
 /** The families that replace a family, because they describe the same failure more precisely. */
 const MORE_PRECISE: Readonly<Record<string, readonly string[]>> = {
-  'auth-failed': ['kerberos-principal', 'kerberos-clock', 'kerberos-ticket', 'jaas-login', 'sasl-fips'],
+  'auth-failed': LOGIN_FAILURES,
   'kerberos-ticket': ['kerberos-principal', 'kerberos-clock'],
   // ZooKeeper 3.4 does not log that a lookup has failed, but 3.5 does.
   'old-client': ['unresolved-name'],
@@ -82,7 +86,7 @@ export function analyzeClientLog(allEntries: readonly LogEntry[]): ClientAnalysi
   const { incidents, connects } = readClientHistory(entries, allEntries);
   const problems = groupByFamily(selectRecent(incidents)).flatMap((series) => toProblem(series, connects) ?? []);
   const relevant = problems.filter((problem) => !isExplained(problem, problems));
-  const rank = ({ row }: ClientProblem): number => ['cause', 'transient', 'symptom'].indexOf(row.nature);
+  const reported = relevant.toSorted(bySpecificity).slice(0, MAX_PROBLEMS);
   const endMs = allEntries.at(-1)?.timeMs ?? NaN;
   const connectedAt = connects.at(-1)?.entry.lineIndex ?? -1;
   const failure = allEntries.findLast(
@@ -98,9 +102,17 @@ export function analyzeClientLog(allEntries: readonly LogEntry[]): ClientAnalysi
     unknownFailure,
     unknownExit: quoteLastError(sinceConnect, entries, isFatal),
     lastError: quoteLastError(sinceConnect, entries, (entry) => isFatal(entry) || isOwnException(entry)),
-    problems: relevant.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_PROBLEMS),
+    problems: reported,
+    consequences: problems.filter((problem) => !reported.includes(problem) && !isAboutJaasSection(problem)),
   };
 }
+
+const rankOf = ({ row }: ClientProblem): number => ['cause', 'transient', 'symptom'].indexOf(row.nature);
+
+/** Orders problems so that the one which says the most comes first. */
+export const bySpecificity = (a: ClientProblem, b: ClientProblem): number => rankOf(a) - rankOf(b);
+
+export const isAboutAuthentication = ({ row }: ClientProblem): boolean => AUTHENTICATION_FAMILIES.includes(row.family);
 
 const isAboutJaasSection = ({ row }: Incident | ClientProblem): boolean => row.family === 'jaas-section';
 
@@ -122,8 +134,16 @@ function quoteLastError(
   const fatal = sinceConnect.findLast(isError);
   if (!fatal || (sinceConnect.at(-1)?.timeMs ?? NaN) - fatal.timeMs > MAX_SHUTDOWN_MS) return undefined;
   if (clientEntries.some((entry) => entry.lineIndex === fatal.lineIndex && matchRow(entry))) return undefined;
-  const { message, exceptions, secrets } = withClientSecrets(fatal);
-  return quoteLog(exceptions.at(-1) ?? message, secrets);
+  return quoteExceptions(withClientSecrets(fatal));
+}
+
+/** The innermost exception says what has gone wrong, but only the outermost says what the program was doing. */
+function quoteExceptions({ text, message, exceptions, secrets }: LogEntry): string {
+  const first = quoteLog(exceptions[0] ?? message, secrets);
+  const last = quoteLog(exceptions.at(-1) ?? message, secrets);
+  // Without these words, the exceptions are unrelated, or the last one is the outermost, as in Python.
+  if (!text.includes('Caused by: ')) return last;
+  return first.includes(last) ? first : `${first}; caused by ${last}`;
 }
 
 /**
@@ -175,18 +195,18 @@ function isExplained(problem: ClientProblem, problems: readonly ClientProblem[])
   if (isAboutJaasSection(problem)) return (recovery !== undefined || others.length > 0) && !hasFamily(DENIALS);
   if (row.nature === 'cause' || row.family === 'expired') return false;
   if (row.scope === 'request') return others.some((other) => other.row.nature === 'cause');
-  const hasCause = others.some((other) => endsConnection(other.row) && !isOverBefore(other, problem));
+  const hasCause = others.some((other) => endsConnection(other.row) && !isOverBefore(other, problem.first));
   if (row.nature === 'transient') return hasCause && VAGUE_FAMILIES.includes(row.family);
-  return hasCause || others.some((other) => other.row.nature === 'transient' && !isOverBefore(other, problem));
+  return hasCause || others.some((other) => other.row.nature === 'transient' && !isOverBefore(other, problem.first));
 }
 
 /** A server closes the connection after a request that it does not know. */
-const endsConnection = ({ nature, scope, family }: ClientRow): boolean =>
+export const endsConnection = ({ nature, scope, family }: ClientRow): boolean =>
   nature === 'cause' && (scope === 'connection' || family === 'unimplemented');
 
-/** Returns whether the client had recovered from one problem well before another one started. */
-const isOverBefore = ({ recovery }: ClientProblem, later: ClientProblem): boolean =>
-  later.first.timeMs - (recovery?.timeMs ?? NaN) > AFTERMATH_MS;
+/** Returns whether the client had recovered from a problem well before a later event. */
+export const isOverBefore = ({ recovery }: ClientProblem, later: Pick<LogEntry, 'timeMs'>): boolean =>
+  later.timeMs - (recovery?.timeMs ?? NaN) > AFTERMATH_MS;
 
 /** The clients print a whole request with these errors, and its data may be a secret. */
 const PACKET = /(?:for a packet with details|occurred for the packet|deserialization of request):? ?(?<secret>.+)/dg;

@@ -1,6 +1,10 @@
 /** Reads what the clients of ZooKeeper log: the Java client, Curator and kazoo. */
 export {
   analyzeClientLog,
+  bySpecificity,
+  endsConnection,
+  isAboutAuthentication,
+  isOverBefore,
   MAX_RETRY_PAUSE_MS,
   MAX_SHUTDOWN_MS,
   type ClientAnalysis,

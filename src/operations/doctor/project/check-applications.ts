@@ -11,7 +11,10 @@ import { hasQuorum } from '../members.js';
 import { listProjectClients } from './clients.js';
 import { explainClaim } from './explain-claim.js';
 import { findLastingFailure, isStillConnecting, type FailingClient } from './lasting-failures.js';
+import { addSpecificCauses } from './specific-causes.js';
 import { explainWrongAddress } from './wrong-address.js';
+
+const UNCHECKED = "zkd does not check the applications themselves, such as Kafka's partitions or Solr's replicas";
 
 export const checkApplications: OptionalCheck = (facts) => {
   const { containers = [], error } = facts.project ?? {};
@@ -29,28 +32,29 @@ export const checkApplications: OptionalCheck = (facts) => {
   const findings = [...failures, ...unread, ...undecided];
   if (findings.length > 0)
     return { ...combineFindings(findings), message: findings.map(({ message }) => message).join('; ') };
-  return pass(
-    `the recent logs of ${formatCount(containers.length, 'other container')} show no lasting failure with these servers`,
-  );
+  const logs = `the recent logs of ${formatCount(containers.length, 'other container')}`;
+  return pass(`${logs} show no lasting failure to use ZooKeeper. ${UNCHECKED}`);
 };
 
 /** Returns one failing container of each service. */
 export function listFailingServices(facts: Facts): FailingClient[] {
   const failing = listProjectClients(facts).flatMap((client) => {
     const failure = findLastingFailure(client, facts);
-    return failure ? { ...client, ...failure } : [];
+    if (!failure) return [];
+    const problems = addSpecificCauses(failure, client, facts);
+    return { ...client, condition: failure.condition, lasting: failure.problems, problems };
   });
   return [...new Map(failing.map((client) => [client.compose.service, client])).values()];
 }
 
 function reportFailure(client: FailingClient, facts: Facts): Finding {
-  const { compose, analysis, condition, problems } = client;
+  const { compose, analysis, condition, lasting, problems } = client;
   // The client may have overcome its failures to connect, without logging that.
   const exit = condition === 'has exited' && !problems.some(reportsLostData) ? analysis.lastError : undefined;
   const state = `the service ${compose.service} ${condition}${exit === undefined ? '' : ` with "${exit}"`}`;
   if (problems.length === 0) return ranked(warn(state, CORRECT_FATAL_ERROR), { rank: 'fact' });
   const subject = exit === undefined ? state : `${state}. Before that`;
-  const attempt = problems.find(({ row }) => row.scope === 'connection');
+  const attempt = lasting.find(({ row }) => row.scope === 'connection');
   const mistake = attempt && explainWrongAddress(client, facts);
   if (mistake) return ranked(warn(`${subject}: ${mistake.cause} ("${attempt.quote}")`, mistake.fix), { rank: 'fact' });
   const [claim] = problems.flatMap((problem) => facts.claims?.get(problem) ?? []);
@@ -59,11 +63,10 @@ function reportFailure(client: FailingClient, facts: Facts): Finding {
   const log = { name: compose.service, analysis, hasTimeZone: true };
   const { message, cures, significance } = evaluateProblems(problems, log, listLiveLogs(facts));
   const isOnlyLead = exit !== undefined && hasQuorum(facts) && problems.every(({ row }) => row.nature !== 'cause');
-  const finding = warn(
-    `${subject}: ${message}`,
-    ...(isOnlyLead ? [CORRECT_FATAL_ERROR] : cures),
-    ...suggestStart(client, facts),
-  );
+  // The cause may be unrelated if only the service's own error is next to its exit.
+  const ownFixes = isOnlyLead || lasting.length === 0 ? [CORRECT_FATAL_ERROR] : [];
+  const fixes = [...(isOnlyLead ? [] : cures), ...ownFixes, ...suggestStart(client, facts)];
+  const finding = warn(`${subject}: ${message}`, ...fixes);
   return ranked(finding, { ...significance, rank: 'fact', cause: `${subject}: ${significance?.cause}` });
 }
 

@@ -25,7 +25,7 @@ const ENGINE_HOST = /^(?:host\.(?:docker|containers)\.internal|172\.\d+\.0\.1)$/
 export function listProjectClients(facts: Facts): ProjectClient[] {
   return (facts.project?.containers ?? []).flatMap(({ runtime, log, start }) => {
     // Without a recent line about ZooKeeper, the failures of the start are over.
-    const analysis = ifAvailable(log) ?? (start && { ...start, problems: [] });
+    const analysis = ifAvailable(log) ?? (start && { ...start, problems: [], consequences: [] });
     const compose = runtime.container?.compose;
     if (!analysis || !compose) return [];
     const client = { runtime, compose, analysis, start, destination: findDestination(analysis, runtime.env) };

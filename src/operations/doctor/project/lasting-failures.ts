@@ -14,12 +14,17 @@ import { isAvailable } from '../members.js';
 import { dialsItself, type ProjectClient } from './clients.js';
 import { STOP_CODES } from '../../../runtime/stop-codes.js';
 
-interface LastingFailure {
+export interface LastingFailure {
   readonly condition: 'has exited' | 'keeps restarting' | 'is disconnected' | 'is not registered';
   readonly problems: readonly ClientProblem[];
 }
 
-export type FailingClient = ProjectClient & LastingFailure;
+export interface FailingClient extends ProjectClient, Pick<LastingFailure, 'condition'> {
+  /** The problems that still last. */
+  readonly lasting: readonly ClientProblem[];
+  /** The problems to report, including earlier causes. The most specific one comes first. */
+  readonly problems: readonly ClientProblem[];
+}
 
 /** How long a client may take to find a server that is ready. Java remembers a failed lookup for ten seconds. */
 const RECONNECT_MS = 15_000;
@@ -31,7 +36,8 @@ export function findLastingFailure(client: ProjectClient, facts: Facts): Lasting
     condition: LastingFailure['condition'],
     lasts: (problem: ClientProblem, client: ProjectClient, facts: Facts) => boolean,
   ): LastingFailure | undefined => {
-    const problems = client.analysis.problems.filter((problem) => lasts(problem, client, facts));
+    const logged = [...client.analysis.problems, ...client.analysis.consequences];
+    const problems = logged.filter((problem) => lasts(problem, client, facts));
     return problems.length > 0 ? { condition, problems } : undefined;
   };
   if (state === 'stopped' && !container?.isRestarting) {
