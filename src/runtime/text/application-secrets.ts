@@ -25,6 +25,8 @@ const FILE_PATH = /^\/[\w.@/-]*\w\.[a-z][a-z\d]{0,9}$/i;
 const MIN_LENGTH = 4;
 /** A value that is shorter than this is redacted only as a whole word. */
 const MIN_LENGTH_WITHIN_WORD = 8;
+/** How far beyond a cut zkd looks for the end of a secret. */
+const MAX_SECRET_LENGTH = 8192;
 /** To redact one of these words everywhere would only reveal it, and hide what an error is about. */
 const COMMON_WORD = /^(true|false|none|null|pass|passwd|password|secret|token)$/i;
 
@@ -96,7 +98,7 @@ export function redactExcerpt(excerpt: string, text: string, secrets: readonly S
 /** Shortens a text that is redacted later. A secret at the cut is redacted now, because no rule finds a part of it. */
 export function truncateOutput(text: string, maxLength: number, secrets: readonly SecretRule[] = []): string {
   if (text.length <= maxLength) return text;
-  const ranges = mergeRanges(findOutputSecrets(text, secrets));
+  const ranges = mergeRanges(findOutputSecrets(text.slice(0, maxLength + MAX_SECRET_LENGTH), secrets));
   const atCut = ranges.find(({ start, end }) => start < maxLength && maxLength <= end);
   return atCut ? `${text.slice(0, atCut.start)}${REDACTED}` : text.slice(0, maxLength);
 }

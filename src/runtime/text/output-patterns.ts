@@ -8,8 +8,10 @@ import { matchValuesAfter } from './redact.js';
 export const NAME_END = '(?:(?:api|access|private)[_-]?key|_pass|_pwd)';
 
 const AUTHORIZATION = String.raw`\bAuthorization["']?[:=] ?["']?`;
-/** Unlike a word, the name of a class or a URL, a token has a letter and a digit, or is very long. */
-const TOKEN = String.raw`(?!https?:)(?:(?=[\w.:+/=-]{0,64}\d)(?=[\d.:+/=_-]{0,64}[a-z])|(?=[\w+/=-]{32}))[^\s"',;]{8,}`;
+/** Matches the start of a URL, a timestamp or the path of a file. A token in base64 has no dot. */
+const NO_TOKEN = String.raw`https?:|\d{4}-\d\d-\d\d[T ]|/[\w/-]{1,200}\.[a-z]`;
+/** Unlike a word or the name of a class, a token has a letter and a digit, or is very long. */
+const TOKEN = String.raw`(?!${NO_TOKEN})(?:(?=[\w.:+/=-]{0,64}\d)(?=[\d.:+/=_-]{0,64}[a-z])|(?=[\w+/=-]{32}))[^\s"',;]{8,}`;
 /** The user of `user:password@host` without a scheme. `sasl:` starts a Kerberos principal. */
 const USER = String.raw`(?!sasl:)[\w.-]{1,64}:`;
 /** A password may contain an `@`. It does not start like a port in a list of hosts, such as `zk1:22,root@10.0.0.5`. */

@@ -25,6 +25,15 @@ describe('a failed --exec command that prints a secret variable', () => {
     expect(stdout + stderr).not.toContain(SECRET);
   });
 
+  it.each([
+    ['at the cut of a long output', `${SECRET}${'.'.repeat(3995)}`],
+    ['after a long line and colour codes', `${'.'.repeat(4100)} password=\x1b[1;31mother-4711`],
+  ])('is quoted without a part of a secret %s', async (_, output) => {
+    world.engine.onExec = () => ({ exitCode: 1, stdout: Buffer.from(output) });
+    const { exitCode, stderr } = await sync(ARGV);
+    expect([exitCode, stderr]).toEqual([9, expect.not.stringContaining('4711')]);
+  });
+
   it('is quoted without the value in the JSON', async () => {
     const { exitCode, stdout, stderr } = await runJson('config:sync', ARGV, worldOf(), env());
     expect(exitCode).toBe(9);

@@ -68,6 +68,8 @@ describe('the output of an application', () => {
     [{}, '{"time":"12:30:45","peer":"root@10.0.0.5:22"}'],
     [{}, 'Authorization: header is missing'],
     [{}, 'Authorization: java.lang.IllegalStateException'],
+    [{}, 'authorization: /etc/app/v1/policy.yaml not found'],
+    [{}, 'authorization: 2024-01-04T10:00:00Z denied'],
     [{}, 'Authorization: https://login1.example.com'],
     [{}, 'at java.base@17.0.9/java.lang.Thread.run(Thread.java:840) lock:java.lang.Object@1b6d3586'],
     [{}, 'write to bob@example.com, mailto:ann@163.com or (mailto:eve@example.com)'],

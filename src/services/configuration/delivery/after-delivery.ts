@@ -6,6 +6,8 @@ import { runInContainer } from './run-in-container.js';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
 import { listSecrets, redactOutput } from '../../../runtime/text/application-secrets.js';
 
+const MAX_QUOTE_LENGTH = 4000;
+
 export type AfterDelivery =
   | { readonly kind: 'nothing' }
   /** The signal is sent to process 1 in the container. Its name has no `SIG` prefix. */
@@ -58,7 +60,7 @@ async function runCommand(
 ): Promise<void> {
   const { exitCode, output: rawOutput } = await runInContainer(engine, line, { containerId: container.id, timeoutMs });
   if (exitCode === 0) return;
-  const output = redactOutput(rawOutput, listSecrets(container));
+  const output = redactOutput(rawOutput, listSecrets(container)).slice(-MAX_QUOTE_LENGTH);
   const lastLine = isSecret ? '' : (output.split('\n').at(-1) ?? '');
   const suffix = lastLine === '' ? '' : `: ${lastLine}`;
   throw new ZkdError('failure', `"${line}" exited with code ${exitCode}${suffix}`, {

@@ -3,7 +3,6 @@
  */
 import type { Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
-import { appendOutput } from '../../../runtime/text/error-output.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
 
@@ -20,7 +19,8 @@ export interface ExecResult {
 
 /** Characters that only a shell interprets. */
 const SHELL_METACHARACTERS = /[|&;<>()$`\\"'*?[\]#~=%{}!\n]/;
-const MAX_OUTPUT_LENGTH = 4000;
+/** This is far more than an error quotes, so that the cut is not within a secret of that quote. */
+const MAX_OUTPUT_LENGTH = 64_000;
 
 /**
  * Runs a command as the container's user, and waits for it to exit. Rejects with `timeout` after killing a command that
@@ -44,7 +44,7 @@ async function run(
   const exec = await engine.attachExec(containerId, { command, hasInput: false });
   let output = '';
   const collectOutput = async (): Promise<ExecResult & { readonly startError: string | null }> => {
-    for await (const { data } of exec.output) output = appendOutput(output, data.toString(), MAX_OUTPUT_LENGTH);
+    for await (const { data } of exec.output) output = `${output}${data.toString()}`.slice(-MAX_OUTPUT_LENGTH);
     return { ...(await exec.end()), output: output.trim() };
   };
   try {
