@@ -12,7 +12,7 @@ import { findBalancers, selectFollowers } from '../balancer/index.js';
 import { moveDeliveryRecords } from '../configuration/index.js';
 import { findRegistryId, runUnderLease, type FailedContainer } from '../registry/index.js';
 import type { DeploymentContext } from './instance.js';
-import { acquireServiceLease } from './lease.js';
+import { leaseService } from './lease.js';
 import { findRemovable, nothingToRemoveError } from './removal-scope.js';
 import { checkVolumes, predictVolumes, type VolumeOutcome } from './removed-volumes.js';
 
@@ -54,7 +54,7 @@ export async function planServiceRemoval(
     questions: running.length > 0 && !force ? [runningQuestion(service, namesOf(running), removesVolumes)] : [],
     preview: () => describeServiceRemoval(service, planned, context),
     async apply() {
-      const clients = session && (await acquireServiceLease(service, { ...context, session }));
+      const clients = session && (await leaseService(service, 'removal', { ...context, session }));
       const leased = { ...context, ...clients };
       // The rollout that held the lease may have replaced the containers.
       const { own: current } = await findRemovable(service, engine, context);

@@ -10,7 +10,7 @@ import { adviseOnBrokenBalancers } from './balancer-guards.js';
 import { isAgentRunning } from './condition.js';
 import { writeHistory, type History } from './history.js';
 import type { DeploymentContext } from './instance.js';
-import { acquireServiceLease } from './lease.js';
+import { leaseService } from './lease.js';
 import { describeLeftContainers } from './left-state.js';
 import type { ScheduleRequest } from './planner.js';
 import type { Step } from './replacements.js';
@@ -61,7 +61,7 @@ export async function planRollout(
     steps: [...(imagePreview?.steps ?? []), ...stepsOf(planned).map(({ text }) => text)],
     preview: () => report(planned),
     async apply() {
-      const clients = await acquireServiceLease(service, context);
+      const clients = await leaseService(service, 'rollout', context);
       const leased: DeploymentContext = { ...context, ...clients, drainedIds: new Set() };
       const chosenImage = image === undefined ? undefined : await chooseImage(engine, imageRequest);
       // Plan again: the pull, or the rollout that held the lease, may have changed which containers are up to date.

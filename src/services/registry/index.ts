@@ -96,7 +96,6 @@ export { planContainers, type FailedContainer, type RunPreview, type RunResult }
 export { checkRun, containerNames, type ContainerSettings, type RunRequest, type DesiredApp } from './run/run-plan.js';
 export {
   acquireLease,
-  serviceLeasePath,
   releaseLease,
   findLeaseHolder,
   agentLeasePath,
@@ -120,3 +119,4 @@ export {
   setMark,
 } from './records/marks.js';
 export { announceRestart, hasAnnouncedRestart, isRestartedOnPurpose } from './records/announced-restarts.js';
+export { acquireServiceLease, type ServiceWork } from './agent/service-lease.js';

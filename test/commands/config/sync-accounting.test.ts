@@ -72,6 +72,17 @@ it('a container that is replaced after its turn gets the file too', async () => 
   expect(stdout).not.toContain('already has');
 });
 
+it('a second round leaves the other containers alone, even if they have rewritten their file', async () => {
+  const reloaded: string[] = [];
+  onReload(async (name) => {
+    reloaded.push(name);
+    await world.engine.writeFiles(name, [{ path: PATH, content: 'rewritten', mode: 0o644, uid: 0, gid: 0 }]);
+    if (reloaded.length === 3) await world.serve('web', 'web-4');
+  });
+  await sync([...SERVICE, '--exec', 'reload']);
+  expect(reloaded).toEqual(['web-1', 'web-2', 'web-3', 'web-4']);
+});
+
 it('a container that crashes after its check causes a warning', async () => {
   onReload((name) => name === 'web-3' && world.engine.exit('web-1', 1));
   expect((await sync([...SERVICE, '--exec', 'reload'])).stderr).toContain(

@@ -40,13 +40,22 @@ it('a rollout waits for a delivery, and passes the new file on', async () => {
   expect(await app.colorOf(name)).toBe('red');
 });
 
+it('a delivery blocks neither that of another file nor a removal', async () => {
+  const delivery = app.start(...app.syncArgs(...BLOCK));
+  await app.waitForFile(name, '/tmp/begun');
+  await app.succeed('config', 'sync', app.service, '--service', app.service, '--path', '/tmp/other.env');
+  await app.succeed('containers', 'rm', app.service, '--force');
+  await expectSuccess(delivery);
+  await delivery.waitForOutput(`${name} is skipped`);
+});
+
 it('a delivery waits for a rollout, whose new containers a watcher of the same file still serves', async () => {
   const added = app.nameOf(2);
   await app.start(...app.syncArgs('--watch')).waitForOutput('delivered');
   const rollout = app.start('containers', 'rollout', app.service, '--replicas', '2', ...WAITS_FOR_READY);
   await app.waitForFile(`${name}.next`, FILE);
   const delivery = app.start(...app.syncArgs('--exec', 'touch /tmp/notified'));
-  await delivery.waitForOutput('Waiting for another delivery, rollout');
+  await delivery.waitForOutput('Waiting for a rollout');
   await app.touch(`${name}.next`, READY);
   await app.waitForFile(added, FILE);
   await app.touch(added, READY);

@@ -59,13 +59,16 @@ it('a rollback says that the old file is back, and that the crashed replica runs
 });
 
 describe('a replica that somebody else takes away in its turn', () => {
-  it.each([['stop'], ['rm --force']])('with docker %s is named, and the next one gets the file', async (verb) => {
-    const [first, second] = await Promise.all([app.add(1, ...RUN_WITH_RM), app.add(2, ...RUN_WITH_RM)]);
-    await app.touch(second, '/tmp/go');
-    const result = await syncWhile(first, () => docker(...verb.split(' '), first));
-    const document = { containers: [delivered(second)], skipped: [{ container: first }] };
-    expect(result).toMatchObject({ exitCode: 0, document, stderr: containing(`${first} is skipped`) });
-  });
+  it.each([['stop'], ['rm --force'], ['kill --signal USR1']])(
+    'with docker %s is named, and the next one gets the file',
+    async (verb) => {
+      const [first, second] = await Promise.all([app.add(1, ...RUN_WITH_RM), app.add(2, ...RUN_WITH_RM)]);
+      await app.touch(second, '/tmp/go');
+      const result = await syncWhile(first, () => docker(...verb.split(' '), first));
+      const document = { containers: [delivered(second)], skipped: [{ container: first }] };
+      expect(result).toMatchObject({ exitCode: 0, document, stderr: containing(`${first} is skipped`) });
+    },
+  );
 
   it('is named if it was the only one', async () => {
     const name = await app.add(1, ...RUN);

@@ -2,10 +2,10 @@
  * Tells a crash from a stop or a removal by somebody else. A container's state cannot do that, and a container of
  * `docker run --rm` has none after its exit, so the evidence is in the engine's events.
  */
-import { constants } from 'node:os';
 import type { ContainerDetails, Engine, EngineEvent } from '../../../engine/index.js';
 import { hasCode, hasReason, ZkdError } from '../../../errors.js';
 import { waitUntil } from '../../../runtime/async/retry-until.js';
+import { signalNumber } from '../../../runtime/process/signal-number.js';
 import { KILLED_EXIT_CODE } from '../../../runtime/stop-codes.js';
 import type { AfterDelivery } from './after-delivery.js';
 
@@ -107,7 +107,7 @@ export async function detectCrash<T>(
  */
 export async function findCrash(
   engine: Engine,
-  containerId: string,
+  { id: containerId, stopSignal }: ContainerDetails,
   after: AfterDelivery,
   startedAt: number,
 ): Promise<Crash | undefined> {
@@ -118,7 +118,8 @@ export async function findCrash(
   const period = { startedAt: startedAt - KILL_DELAY_MS, signal: new AbortController().signal };
   const events = await readEvents(engine, containerId, period);
   const lastRun = events.slice(events.findLastIndex(({ action }) => action === 'start') + 1);
-  if (lastRun.some((event) => isStop(event) && !isOwnSignal(event, after))) return undefined;
+  const ofOthers = lastRun.filter((event) => after.kind !== 'signal' || !isSignal(event, after.signal));
+  if (ofOthers.some((event) => isStop(event) || isSignal(event, stopSignal))) return undefined;
   const exitCode = lastRun.find(({ action }) => action === 'die')?.attributes['exitCode'];
   return {
     exitCode: exitCode === undefined ? null : Number(exitCode),
@@ -129,11 +130,8 @@ export async function findCrash(
 const isStop = ({ action, attributes }: EngineEvent): boolean =>
   action === 'stop' || (action === 'kill' && STOP_SIGNALS.includes(attributes['signal'] ?? ''));
 
-function isOwnSignal({ action, attributes }: EngineEvent, after: AfterDelivery): boolean {
-  if (action !== 'kill' || after.kind !== 'signal') return false;
-  const numbers: Readonly<Record<string, number | undefined>> = constants.signals;
-  return Number(attributes['signal']) === numbers[`SIG${after.signal}`];
-}
+const isSignal = ({ action, attributes }: EngineEvent, signal: string): boolean =>
+  action === 'kill' && signalNumber(attributes['signal'] ?? '') === signalNumber(signal);
 
 /** Finds the last attempt to stop the container within the period. */
 async function findStop(engine: Engine, containerId: string, period: Period): Promise<EngineEvent | undefined> {

@@ -4,10 +4,9 @@ import { viewEngine, type RegistryIdentity } from '../../registry/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { DeliveryOutcome, DeliveryRequest, DeliveryRules } from './container-update.js';
 import { renderContent, sourcesRequestOf, type SourceRoots, type DeliverySource } from './delivery-source.js';
-import { findNamedContainers, type FoundTargets, type TargetSelector } from './delivery-targets.js';
+import { findNamedContainers, type TargetSelector } from './delivery-targets.js';
 import { hasSecrets } from '../store/secrets.js';
 import { readSources } from '../templates/sources.js';
-import type { LocalEngine } from './running-instances.js';
 import { findServiceTargets } from './service-targets.js';
 import type { Skip } from './skips.js';
 
@@ -31,6 +30,10 @@ export interface DeliveryContext extends Pick<DeliveryRequest, 'onInterrupted'> 
   readonly onWarning: (warning: string) => void;
 }
 
+export interface DeliveryPlan extends DeliveryRequest {
+  readonly skips: readonly Skip[];
+}
+
 /**
  * Returns the request for `deliver`, and changes nothing. Rejects if a named container does not exist (`not-found`) or
  * is not running (`conflict`), if the service has no instance on this engine (`not-found`), or if the file cannot be
@@ -41,27 +44,19 @@ export async function planDelivery(
   engine: Engine,
   { selector, identify, ...request }: DeliverySpec,
   { allowsMissing, onWarning, ...context }: DeliveryContext,
-): Promise<DeliveryRequest> {
+): Promise<DeliveryPlan> {
   const view = await viewEngine(engine);
   const identity = await identify?.();
-  const { targets, missing } = await findTargets(session, request, selector, { engine, view, identity });
+  const { targets, missing, skips } =
+    selector.kind === 'named'
+      ? { ...findNamedContainers(selector.targets, view), skips: [] }
+      : await findServiceTargets(session, selector, request.roots.registry, { engine, view, identity });
+  request.onSkip?.(skips);
   const isMissingFatal = !allowsMissing && (selector.kind === 'named' || targets.length === 0);
   if (missing[0] && isMissingFatal) throw missing[0];
   for (const error of missing) onWarning(error.message);
   const sources = await readSources(session, sourcesRequestOf(request.source, request.roots), context.signal);
   const content = await renderContent(request.source, sources, context.signal);
   const isSecret = await hasSecrets(session, sources.configuration);
-  return { ...request, ...context, engine: view.engine, targets, includesExited: true, content, isSecret };
-}
-
-async function findTargets(
-  session: ZooKeeperSession,
-  { roots, onSkip }: Pick<DeliverySpec, 'roots' | 'onSkip'>,
-  selector: TargetSelector,
-  local: LocalEngine,
-): Promise<FoundTargets> {
-  if (selector.kind === 'named') return findNamedContainers(selector.targets, local.view);
-  const found = await findServiceTargets(session, selector, roots.registry, local);
-  onSkip?.(found.skips);
-  return found;
+  return { ...request, ...context, engine: view.engine, targets, skips, includesExited: true, content, isSecret };
 }

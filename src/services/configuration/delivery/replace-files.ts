@@ -116,7 +116,7 @@ async function findCrashBeforeNotification(attempt: Attempt): Promise<Crash | un
   const { engine, container, delivery, replacement, startedAt } = attempt;
   const current = replacement.hasBackups ? await engine.findContainer(container.id) : undefined;
   if (current?.state !== 'exited') return undefined;
-  return findCrash(engine, container.id, delivery.after, startedAt);
+  return findCrash(engine, container, delivery.after, startedAt);
 }
 
 async function rollBackAndReject(attempt: Attempt, failure: Failure): Promise<never> {
@@ -138,7 +138,7 @@ async function rejectIfRemoved(attempt: Attempt, { kind }: Failure): Promise<voi
   // The events of a restart are those of a stop. Docker 20.10 sometimes removes such a container between the two steps.
   if (container.autoRemove === true && delivery.after.kind === 'restart' && kind === 'notification')
     throw failedWithFileError('it was started with --rm, and was removed during its restart', NOT_RESTORED);
-  const crash = await findCrash(engine, container.id, delivery.after, startedAt);
+  const crash = await findCrash(engine, container, delivery.after, startedAt);
   if (!crash) throw stoppedError();
   const error = crashError(`${describeExit(crash)}, and was then removed`);
   reportFailure(attempt, { error, kind: 'unhealthy' });

@@ -4,10 +4,10 @@
  */
 import type { ContainerSummary } from '../../../engine/index.js';
 import { classifyContainer, describeContainerState, viewEngine, type Clients } from '../../registry/index.js';
-import { hasFile, type DeliveryOutcome, type DeliveryRequest } from './container-update.js';
+import { hasFile, type DeliveryOutcome } from './container-update.js';
 import type { ServiceSelector, Target } from './delivery-targets.js';
 import { GuardedDelivery } from './guarded-delivery.js';
-import { planDelivery, type DeliveryContext, type DeliverySpec } from './plan-delivery.js';
+import { planDelivery, type DeliveryContext, type DeliveryPlan, type DeliverySpec } from './plan-delivery.js';
 import { findServiceTargets, type ServiceTargets } from './service-targets.js';
 import type { Skip } from './skips.js';
 
@@ -28,14 +28,9 @@ export async function deliverToService(
   spec: ServiceSpec,
   context: DeliveryContext,
 ): Promise<DeliveryResult> {
-  let skips: readonly Skip[] = [];
-  const onSkip = (found: readonly Skip[]): void => {
-    skips = found;
-    spec.onSkip?.(found);
-  };
-  const plan = await planDelivery(clients.session, clients.engine, { ...spec, onSkip }, context);
+  const plan = await planDelivery(clients.session, clients.engine, spec, context);
   context.signal.throwIfAborted();
-  const outcomes = await new ServiceDelivery(clients, spec, context, plan).run(skips);
+  const outcomes = await new ServiceDelivery(clients, spec, context, plan).run();
   return { version: plan.content.version, outcomes };
 }
 
@@ -51,36 +46,32 @@ class ServiceDelivery {
     private readonly clients: Clients,
     private readonly spec: ServiceSpec,
     private readonly context: DeliveryContext,
-    private readonly plan: DeliveryRequest,
+    private readonly plan: DeliveryPlan,
   ) {}
 
-  async run(plannedSkips: readonly Skip[]): Promise<DeliveryOutcome[]> {
-    let snapshot = await this.#deliverAndList(this.plan.targets);
+  async run(): Promise<DeliveryOutcome[]> {
+    let snapshot = await this.#deliverAndList(this.plan.targets, false);
+    const latecomers = snapshot ? this.#selectLatecomers(snapshot) : [];
     // There is only one more round, so that a stream of new containers cannot keep the command running.
-    if (snapshot && this.#selectLatecomers(snapshot).length > 0)
-      snapshot = await this.#deliverAndList(snapshot.targets);
+    if (snapshot && latecomers.length > 0) snapshot = await this.#deliverAndList(latecomers, this.#isInUse(snapshot));
     if (snapshot) this.#warnAboutStopped(snapshot);
-    const skips = snapshot ? this.#selectSkips(snapshot) : plannedSkips;
+    const skips = snapshot ? this.#selectSkips(snapshot) : this.plan.skips;
     const missed = [...this.#missed.values()].filter(({ container }) => !skips.some(isAbout(container)));
     this.spec.onSkip?.([...skips, ...missed]);
     return [...this.#outcomes.values()];
   }
 
   /** Runs one round. Unless that has failed, returns the service's containers afterwards. */
-  async #deliverAndList(targets: readonly Target[]): Promise<Snapshot | undefined> {
+  async #deliverAndList(targets: readonly Target[], isKnownGood: boolean): Promise<Snapshot | undefined> {
     const { session, engine } = this.clients;
-    const isNews = ({ container, outcome }: DeliveryOutcome): boolean =>
-      outcome === 'delivered' || outcome === 'failed' || !this.#outcomes.has(container);
     const outcomes = await new GuardedDelivery().deliver(session, engine, {
       ...this.plan,
       targets,
+      isKnownGood,
       appliedVersions: this.#received,
-      onContainer: (outcome) => {
-        if (isNews(outcome)) this.context.onContainer(outcome);
-      },
       onMissed: (skip) => this.#missed.set(skip.container, skip),
     });
-    for (const outcome of outcomes.filter(isNews)) this.#outcomes.set(outcome.container, outcome);
+    for (const outcome of outcomes) this.#outcomes.set(outcome.container, outcome);
     for (const { container } of outcomes) this.#missed.delete(container);
     return outcomes.every(hasFile) ? this.#takeSnapshot() : undefined;
   }
@@ -96,6 +87,10 @@ class ServiceDelivery {
 
   #hasReceived(name: string, { containers }: Snapshot): boolean {
     return containers.some((container) => container.name === name && this.#received.has(container.id));
+  }
+
+  #isInUse(snapshot: Snapshot): boolean {
+    return snapshot.targets.some(({ container, isHealthy }) => isHealthy && this.#hasReceived(container, snapshot));
   }
 
   /** Selects the targets that were created, replaced or started again after their turn would have been. */

@@ -4,7 +4,7 @@
  * updates new containers by itself, and a rollout waits for that.
  */
 import { hasCode, messageOf } from '../../../errors.js';
-import { acquireLease, serviceLeasePath, type Clients } from '../../registry/index.js';
+import { acquireServiceLease, type Clients } from '../../registry/index.js';
 import type { DeliveryOutcome, DeliveryRequest } from './container-update.js';
 import { previewDelivery } from './deliver.js';
 import { DeliveryLease } from './delivery-lease.js';
@@ -35,13 +35,8 @@ export async function planSingleDelivery(
   const { session, engine } = clients;
   const { selector } = spec;
   const warnings: string[] = [];
-  let skips: readonly Skip[] = [];
-  const onSkip = (found: readonly Skip[]): void => {
-    skips = found;
-    spec.onSkip?.(found);
-  };
   const onWarning = (warning: string): void => void warnings.push(warning);
-  const plan = await planDelivery(session, engine, { ...spec, onSkip }, { ...context, onWarning });
+  const plan = await planDelivery(session, engine, spec, { ...context, onWarning });
   const resultOf = (outcomes: readonly DeliveryOutcome[]): DeliveryResult => ({
     version: plan.content.version,
     outcomes,
@@ -53,8 +48,10 @@ export async function planSingleDelivery(
   return {
     async preview() {
       for (const warning of warnings) context.onWarning(warning);
-      const onMissed = (skip: Skip): void => onSkip([...skips, skip]);
-      return resultOf(await previewDelivery(session, engine, { ...plan, onMissed }));
+      const missed: Skip[] = [];
+      const outcomes = await previewDelivery(session, engine, { ...plan, onMissed: (skip) => missed.push(skip) });
+      spec.onSkip?.([...plan.skips, ...missed]);
+      return resultOf(outcomes);
     },
     async apply() {
       const { signal, onWait } = context;
@@ -71,16 +68,16 @@ export async function planSingleDelivery(
   };
 }
 
-/** Waits for the lease of rollouts and removals, which ends with the session. */
+/** Waits until no rollout or removal of the service runs. */
 async function awaitServiceLease(
   { session }: Clients,
   service: string,
   plan: DeliveryRequest,
   { signal, onWait, onWarning }: SingleDeliveryContext,
 ): Promise<void> {
-  const announceWait = (holder: string): void => onWait(`Waiting for another delivery, rollout or removal: ${holder}`);
+  const announceWait = (holder: string): void => onWait(`Waiting for a rollout or removal: ${holder}`);
   try {
-    await acquireLease(session, serviceLeasePath(plan.engine.id, service), signal, announceWait);
+    await acquireServiceLease(session, { engineId: plan.engine.id, service, work: 'delivery' }, signal, announceWait);
   } catch (error) {
     // A user who may deliver files does not need the permission for rollouts.
     if (!hasCode(error, 'denied')) throw error;

@@ -176,7 +176,7 @@ class Agent {
     const leasePath = agentLeasePath(engineId, rules.root);
     const onWait = (leader: string): Promise<void> => unlessAborted(this.#standBy(session, leader), signal);
     await unlessAborted(createStoredRules(session, leasePath, rules), signal);
-    const { path } = await acquireLease(session, leasePath, signal, onWait, leaseDetailsOf(rules));
+    const { path } = await acquireLease(session, leasePath, signal, onWait, { details: leaseDetailsOf(rules) });
     this.#leaseNode = path;
     this.#areLeftoversCleared = false;
     this.#isConnected = true;

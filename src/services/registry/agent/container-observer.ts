@@ -2,16 +2,14 @@
  * Tracks the containers of an engine by its events and by regular full listings. Events make updates fast; full
  * listings correct what events missed.
  */
-import { constants } from 'node:os';
 import type { ContainerDetails, ContainerHealth, ContainerState, Engine, EngineEvent } from '../../../engine/index.js';
 import { forEachConcurrently } from '../../../runtime/async/work-pool.js';
+import { signalNumber } from '../../../runtime/process/signal-number.js';
 
 /** A container that is still running this long after its stop signal no longer counts as stopping. */
 export const STOP_GRACE_MS = 60_000;
 /** Maximum number of concurrent inspections. */
 const MAX_CONCURRENT_INSPECTIONS = 8;
-/** The number of Docker's first real-time signal. */
-const FIRST_REALTIME_SIGNAL = 34;
 const SIGKILL_NUMBER = 9;
 
 interface StopSignal {
@@ -201,16 +199,3 @@ const STATE_AFTER_ACTION: Readonly<Record<string, ContainerState>> = {
   pause: 'paused',
   unpause: 'running',
 };
-
-/**
- * Returns the number of a signal in any form that engines and images use: `15`, `TERM`, `SIGTERM`, `RTMIN+3`. Returns
- * NaN for anything else.
- */
-function signalNumber(signal: string): number {
-  if (/^\d+$/.test(signal)) return Number(signal);
-  const name = signal.toUpperCase().replace(/^SIG/, '');
-  const realtime = /^RTMIN(?:\+(\d+))?$/.exec(name);
-  if (realtime) return FIRST_REALTIME_SIGNAL + Number(realtime[1] ?? 0);
-  const numbers: Readonly<Record<string, number | undefined>> = constants.signals;
-  return numbers[`SIG${name}`] ?? Number.NaN;
-}

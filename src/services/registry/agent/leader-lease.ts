@@ -26,10 +26,6 @@ export const AGENTS_PATH = '/zkd/agents';
 export const agentLeasePath = (engineId: string, root: string): string =>
   joinPath(joinPath(AGENTS_PATH, encodeName(engineId)), encodeName(root));
 
-/** Returns the path below which the rollouts, removals and single deliveries of a service queue for the lease. */
-export const serviceLeasePath = (engineId: string, service: string): string =>
-  `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`;
-
 /**
  * Describes this process, for the messages of processes that wait for it. This data does not affect the queue's order.
  */
@@ -41,23 +37,30 @@ export interface LeaderLease {
   readonly path: string;
 }
 
+interface LeaseOptions {
+  /** What to add to the data of the node. */
+  readonly details?: object;
+  /** Returns whether this process may work at the same time as the one whose node has this data. */
+  readonly sharesWith?: (details: LeaseHolder['details']) => boolean;
+}
+
 /**
  * Resolves when this session holds the lease below `base`. Each session creates an ephemeral sequential node there. The
  * lowest number holds the lease, and deleting the node releases it. If the session has to wait, `onWait` is called once
  * with a description of the process ahead of it. Rejects when the signal aborts or the session ends, and with
- * `conflict` if `base` has no sequence numbers left. `details` is added to the node's data.
+ * `conflict` if `base` has no sequence numbers left.
  */
 export async function acquireLease(
   session: ZooKeeperSession,
   base: string,
   signal: AbortSignal,
   onWait: (leader: string) => void | Promise<void>,
-  details: object = {},
+  { details = {}, sharesWith }: LeaseOptions = {},
 ): Promise<LeaderLease> {
   const path = await enqueue(session, base, details);
   let isReported = false;
   for (;;) {
-    const predecessor = await findPredecessor(session, path);
+    const predecessor = await findPredecessor(session, path, sharesWith);
     if (predecessor === undefined) return { path };
     if (!isReported) await onWait(await describeHolder(session, predecessor));
     isReported = true;
@@ -140,13 +143,20 @@ async function enqueue(session: ZooKeeperSession, base: string, details: object)
 
 const compareNodes = (a: string, b: string): number => compareSequence(a.slice(PREFIX.length), b.slice(PREFIX.length));
 
-/** Returns the node directly ahead of this one in the queue, or undefined if this one is first. */
-async function findPredecessor(session: ZooKeeperSession, path: string): Promise<string | undefined> {
+/** Returns the nearest node ahead of this one that it has to wait for, or undefined if there is none. */
+async function findPredecessor(
+  session: ZooKeeperSession,
+  path: string,
+  sharesWith?: LeaseOptions['sharesWith'],
+): Promise<string | undefined> {
   const base = parentPath(path) ?? '/';
   const { children } = await session.children(base);
   const nodesAhead = children.filter((name) => compareNodes(name, nodeName(path)) < 0);
-  const [nearest] = nodesAhead.sort((a, b) => compareNodes(b, a));
-  return nearest === undefined ? undefined : joinPath(base, nearest);
+  for (const name of nodesAhead.sort((a, b) => compareNodes(b, a))) {
+    const ahead = joinPath(base, name);
+    if (!sharesWith?.((await readHolder(session, ahead)).details)) return ahead;
+  }
+  return undefined;
 }
 
 async function waitForDeletion(session: ZooKeeperSession, path: string): Promise<void> {

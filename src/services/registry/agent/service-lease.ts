@@ -1,0 +1,27 @@
+/** The lease by which the rollouts, removals and single deliveries of a service take turns. */
+import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import { encodeName } from '../records/registry-paths.js';
+import { acquireLease, type LeaderLease } from './leader-lease.js';
+
+export interface ServiceWork {
+  readonly engineId: string;
+  readonly service: string;
+  readonly work: 'rollout' | 'removal' | 'delivery';
+}
+
+/**
+ * Waits for the lease, which ends with the session. Only a rollout has to wait for a delivery, because it copies the
+ * delivered files.
+ */
+export function acquireServiceLease(
+  session: ZooKeeperSession,
+  { engineId, service, work }: ServiceWork,
+  signal: AbortSignal,
+  onWait: (holder: string) => void,
+): Promise<LeaderLease> {
+  const path = `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`;
+  return acquireLease(session, path, signal, onWait, {
+    details: { work },
+    sharesWith: (other) => work !== 'rollout' && other['work'] === 'delivery',
+  });
+}
