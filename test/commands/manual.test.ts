@@ -73,6 +73,7 @@ describe('a reference in a message, runbook or script of any release', () => {
     ['backup.md', 'Restore lost transaction logs', '--from-volume LOGS'],
     ['clickhouse.md', 'Restore ZooKeeper', 'SYSTEM RESTORE REPLICA'],
     ['kafka.md', 'Restore ZooKeeper', 'reconcile.py'],
+    ['kafka.md', 'Two brokers with one id', 'kafka-dump-log.sh'],
     ['outage.md', 'Recover by hand', 'zkd cluster unpack'],
     ['solr.md', 'Restore a configset', 'zkd znode restore /solr/configs/'],
     ['solr.md', 'Restore ZooKeeper', 'rebuild-collections.py'],

@@ -7,13 +7,10 @@ import { reportsLostData } from '../../../servers/client-log/index.js';
 import { isWithin } from '../../../znodes/index.js';
 import type { Explanation } from '../checks/log.js';
 import type { Claim, Facts } from '../facts.js';
+import { IF_ID_WAS_SHARED, IF_OWNER_LIVES, suggestSeparatingBrokers } from './duplicate-id.js';
 import type { FailingClient } from './lasting-failures.js';
-import { suggestUp } from './wrong-address.js';
 
 const RESTORE_KAFKA = `"Restore ZooKeeper" in ${manualPage('kafka.md')}`;
-const UNLESS_SHARED = 'Unless another broker has the same id and the messages';
-const KEEP_ID_WITH_DATA =
-  'Keep that id on the broker that has the messages. Another broker would take over its partitions without them';
 
 export function explainClaim(claim: Claim, client: FailingClient, facts: Facts): Explanation {
   const { path, state } = claim;
@@ -43,18 +40,21 @@ function explainTakenZnode(
   if (state === 'absent' || owner === runtime.name) {
     const fix =
       condition === 'has exited'
-        ? advice`${UNLESS_SHARED}, start it again: ${start}`
+        ? advice`${IF_ID_WAS_SHARED}. Otherwise, start it again: ${start}`
         : 'Run the doctor again in a minute';
     return { cause: `another session had ${subject}, but no longer has it`, fixes: [fix] };
   }
-  if (state === 'connected') {
-    const fix = advice`Give the other broker a new id and empty folders. If that is ${compose.service}, then run: ${suggestUp(compose)}`;
-    return { cause: `${subject} belongs to ${owner}, which is connected`, fixes: [KEEP_ID_WITH_DATA, fix] };
-  }
+  if (state === 'connected')
+    return { cause: `${subject} belongs to ${owner}, which is connected`, fixes: suggestSeparatingBrokers(client) };
   // The command gets the chroot of zkd's own connection.
   const wait = isWithin(chroot, path) ? advice`${cmd`zkd znode wait /${posix.relative(chroot, path)} --gone`} && ` : '';
-  const fix = advice`${UNLESS_SHARED}, start it once that znode is gone: ${wait}${start}`;
-  const unknownOwner = 'another session. Its owner is unknown, because the connections cannot be listed';
-  const holder = state === 'disconnected' ? 'a session that is about to expire' : unknownOwner;
-  return { cause: `${subject} belongs to ${holder}`, fixes: [fix] };
+  const startLater = advice`start it once that znode is gone: ${wait}${start}`;
+  if (state === 'disconnected') {
+    const fix = advice`${IF_ID_WAS_SHARED}. Otherwise, ${startLater}`;
+    return { cause: `${subject} belongs to a session that is about to expire`, fixes: [fix] };
+  }
+  return {
+    cause: `${subject} belongs to another session. Its owner is unknown, because the connections cannot be listed`,
+    fixes: [advice`Unless another broker has run with this id, ${startLater}`, IF_OWNER_LIVES],
+  };
 }

@@ -1,4 +1,5 @@
 /** The errors of single requests, as the Java client, zkCli.sh and kazoo print them. */
+import { manualPage } from '../../../runtime/manual.js';
 import type { TableRow } from './row.js';
 import { CONFIG_FILE, withSettings } from '../../server-log/index.js';
 
@@ -103,7 +104,7 @@ export const REQUEST_ROWS: readonly TableRow[] = [
     ],
     explanation:
       'an ephemeral znode belongs to another session: that of the previous process, which has not expired yet, or that of a process with the same id',
-    fix: 'Wait for the session timeout before a restart, and give each process its own id',
+    fix: `Wait for the session timeout before a restart. If the znode is still there, another live broker has this id, and the copy needs a new one. Both may have acknowledged messages, so keep the folders of both, and follow "Two brokers with one id" in ${manualPage('kafka.md')}`,
   },
   {
     family: 'whitelist',

@@ -199,10 +199,11 @@ describe("the live tree decides about a broker's ephemeral znode", () => {
     expect(nextSteps.join().includes('zkd znode wait /brokers/ids/1 --gone')).toBe(waits);
   });
 
-  it('whose owner is not stopped, because it may have the only copy of the messages', () => {
+  it('whose owner no command stops, because it may be the original', () => {
     const claim = { state: 'connected', owner: 'shop-twin-1' } as const;
     const steps = diagnose([connect(1), taken(2)], exited(3), 100, claim).conclusion.nextSteps.map(String);
-    expect(steps).toEqual([expect.stringMatching(/^Keep that id/), expect.stringMatching(/up -d --no-deps app$/)]);
+    expect(steps.join()).not.toContain(claim.owner);
+    expect(steps).toContainEqual(expect.stringMatching(/up -d --no-deps app$/));
   });
 
   it('whose parent is missing', () => {
