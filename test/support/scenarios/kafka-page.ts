@@ -40,6 +40,7 @@ export class KafkaPage {
       zkd: `exec ${ZKD} "$@"`,
       ssh: SSH,
       'kafka-configs.sh': `exec ${java} kafka.admin.ConfigCommand "$@"`,
+      'kafka-dump-log.sh': `exec ${java} kafka.tools.DumpLogSegments "$@"`,
     };
     await mkdir(join(folder, 'bin'));
     for (const [name, script] of Object.entries(programs))
