@@ -10,6 +10,9 @@ import { serviceOf } from './config-source.js';
 import { listFoldersToMove, losesDataWithContainer, type VolatileFolder } from '../storage.js';
 import { formatList } from '../../../runtime/text/plural.js';
 
+const SAVE_APPLICATION_FILES =
+  '. If the container also runs an application, such as Kafka, first save its files with "docker cp", because the new container will not have them';
+
 /** Without the flag, compose would overlook a changed mounted file. */
 const recreate = (first: ComposeService, all: readonly ComposeService[] = [first]): Suggestion =>
   composeCommand(first, 'up', '-d', '--no-deps', '--force-recreate', ...new Set(all.map(({ service }) => service)));
@@ -47,7 +50,9 @@ export function suggestNamedVolumes(server: ServerFacts): Suggestion | undefined
   const commands = joinSuggestions([...copies, recreate(service)], ' && ');
   if (moves.some(({ source }) => source.place === 'memory'))
     return advice`${edit}. Remove its tmpfs, and stop all clients, but not the server. Then copy the data: ${commands}`;
-  return advice`${edit}. Then copy the data: ${composeCommand(service, 'stop', service.service)} && ${commands}`;
+  // An image that has no volume for ZooKeeper is unlikely to have one for the application that it bundles.
+  const precaution = moves.some(({ source }) => source.place === 'container') ? SAVE_APPLICATION_FILES : '';
+  return advice`${edit}${precaution}. Then copy the data: ${composeCommand(service, 'stop', service.service)} && ${commands}`;
 }
 
 function copyToVolume(server: ServerFacts, { folder, target, place }: VolatileFolder, volume: string): Suggestion {

@@ -24,7 +24,7 @@ export function explainWrongAddress(client: ProjectClient, facts: Facts): Mistak
   const [dialled] = destination.servers;
   if (!dialled || [client, ...facts.servers].some((each) => each.runtime?.sharedNetwork)) return undefined;
   const fault = findFault(client, facts);
-  const precaution = warnAboutVolumes(client);
+  const precaution = suggestKeepingFiles(client);
   if (fault !== undefined) {
     const change = advice`${precaution}${suggestAddress(client, dialled, facts)}`;
     const isUnknownHost = !dialsItself(client) && !findDialledServer(dialled, facts);
@@ -40,9 +40,11 @@ export function explainWrongAddress(client: ProjectClient, facts: Facts): Mistak
   };
 }
 
-function warnAboutVolumes({ runtime: { anonymousVolumes }, compose }: ProjectClient): string {
-  if (!compose.dropsAnonymousVolumes || anonymousVolumes.length === 0) return '';
-  return `First copy ${formatList(anonymousVolumes)} of ${compose.service} to named volumes, or podman-compose will lose that data. `;
+/** Returns the sentences that precede a step that recreates the service's container. */
+function suggestKeepingFiles({ runtime: { anonymousVolumes }, compose }: ProjectClient): string {
+  const save = `If ${compose.service} has data outside its volumes, first save it with "docker cp", because a new container will not have it. `;
+  if (!compose.dropsAnonymousVolumes || anonymousVolumes.length === 0) return save;
+  return `${save}Copy ${formatList(anonymousVolumes)} of ${compose.service} to named volumes, or podman-compose will lose that data. `;
 }
 
 function findFault(client: ProjectClient, facts: Facts): string | undefined {

@@ -59,6 +59,6 @@ export const APPLICATION_ROWS: readonly TableRow[] = [
     nature: 'cause',
     messages: ['Could not load conf for core'],
     explanation: 'Solr cannot load a core, because its configset in ZooKeeper is missing or not valid',
-    fix: `Upload the configset again (see "Restore a configset" in ${manualPage('solr.md')}). Then restart the node`,
+    fix: `If ZooKeeper has also lost collections, keep the cores' folders, and ${RESTORE_SOLR}. Otherwise, upload the configset again (see "Restore a configset" in ${manualPage('solr.md')}), and restart the node`,
   },
 ];

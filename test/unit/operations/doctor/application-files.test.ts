@@ -6,7 +6,7 @@ import type { ServerRuntime } from '../../../../src/servers/access/index.js';
 import { analyzeClientLog } from '../../../../src/servers/client-log/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
 import { factsWith, RUNTIME } from '../../../support/doctor-facts.js';
-import { examineText } from '../../../support/logs/client-samples.js';
+import { examineText, readClientSample } from '../../../support/logs/client-samples.js';
 
 const NOW_MS = Date.parse('2030-01-01');
 const TAKEN = "ERROR Error while creating ephemeral at /brokers/ids/1, node already exists and owner '1'";
@@ -76,4 +76,19 @@ describe('the advice for two brokers with one id', () => {
     expect(fixes).toContain('keep the folders of both');
     expect(fixes).toMatch(MANUAL);
   });
+});
+
+describe("a service's files are saved before it is recreated", () => {
+  it.each([
+    ['with another address', 'localhost', 'shop', 'ConnectException: Connection refused'],
+    ['on another network', 'zk', 'front', 'UnknownHostException: zk'],
+  ])('%s', (_title, host, network, error) => {
+    const failure = formatLine(`WARN Session 0x0 for server ${host}:2181, Closing socket connection.`);
+    const [step] = listSteps([failure, `java.net.${error}`], runtimeOf('kafka', network));
+    expect(step).toMatch(/^If kafka has data outside its volumes, first save it .* up -d --no-deps kafka$/);
+  });
+});
+
+it("Solr's cores are kept before the restart of a node that misses its configset", async () => {
+  expect(await readFixes(readClientSample('solr-configset'))).toMatch(/keep the cores' folders.* restart the node/);
 });

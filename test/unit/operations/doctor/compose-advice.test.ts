@@ -147,6 +147,12 @@ describe('a fix for a compose service', () => {
     );
   });
 
+  it("first saves an application's files, if the container keeps data outside its volumes", () => {
+    const server = service(OFFICIAL, { disks: [{ ...DISK, mountPoint: '/' }] });
+    expect(fixOf('persistence', server)).toMatch(/also runs an application.* first save .* --force-recreate zk1$/);
+    expect(fixOf('persistence', service(OFFICIAL))).not.toContain('application');
+  });
+
   it('does not stop a server whose data is in memory', () => {
     const server = service(OFFICIAL, { disks: [{ ...DISK, device: 'tmpfs' }] });
     expect(fixOf('persistence', server)).toContain('copy the data: docker exec shop-zk1-1 tar');
