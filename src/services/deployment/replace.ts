@@ -41,6 +41,8 @@ interface Replacement {
   readonly runningNextId: string | undefined;
   readonly order: Order;
   readonly stopTimeoutMs: number | undefined;
+  /** Called before the old container is stopped first. */
+  readonly announceStop: () => void;
   /** Rejects if an earlier replacement, or the container `next`, has failed. */
   readonly verify: (next: ContainerDetails | undefined) => Promise<void>;
 }
@@ -109,7 +111,9 @@ async function rejectExcluded(
     'timeout',
     `"${old.name}" was not stopped, because ${next.name} cannot be registered: ${mismatch}`,
     {
-      suggestions: [`Start the agent with a filter that also matches ${next.name}`],
+      suggestions: [
+        `Keep the labels that the filter needs, or start the agent with a filter that also matches ${next.name}`,
+      ],
       details: { container: old.name },
     },
   );
@@ -122,6 +126,7 @@ async function handOver(replacement: Replacement, id: string, context: Deploymen
   if (runningNextId === undefined) await copyNetworksAndFiles(oldInstance, next.container, spec, context);
   if (order === 'stop-first') {
     await rejectExcluded(old, next.container, context);
+    replacement.announceStop();
     const acceptedConnections =
       effectiveHealth(oldInstance.container) === null && (await acceptsConnections(oldInstance));
     await drainAndStop(old.id, stopTimeoutMs, context);

@@ -78,14 +78,16 @@ export class Replacements {
     for (const loss of describeLostAddresses(old)) observer.warn(loss);
     this.#unreportedVolumes.push(...findLeftVolumes(old, spec));
     const reason = exclusive === '' ? '' : `, because it is the only replica that writes to ${exclusive}`;
+    const announceStop = (): void => {
+      if (isOutOfOrder(condition)) return;
+      observer.warn(`${old.name} is unavailable until its replacement is ready: it is stopped first${reason}`);
+    };
     return {
       text: order === 'stop-first' ? `replace ${old.name} (stop it first${reason})` : `replace ${old.name}`,
       run: async () => {
-        if (order === 'stop-first' && !isOutOfOrder(condition))
-          observer.warn(`${old.name} is unavailable until its replacement is ready: it is stopped first${reason}`);
         this.#accepted.delete(old.id);
         const verify = (next: ContainerDetails | undefined): Promise<void> => this.verify(next);
-        const replacement = { old, spec, runningNextId, order, stopTimeoutMs, verify };
+        const replacement = { old, spec, runningNextId, order, stopTimeoutMs, announceStop, verify };
         const { id, restarts } = await replaceContainer(replacement, this.#context);
         this.#accepted.set(id, { name: old.name, restarts });
         this.#hasReplaced = true;
