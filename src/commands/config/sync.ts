@@ -33,7 +33,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
 import { declareSelf, readDeclaration } from '../../servers/sessions/index.js';
 import { formatCount } from '../../runtime/text/plural.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { cmd, uniqueSuggestions } from '../../runtime/text/suggestion.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { retryStartFlag } from '../../cli/flags/common/unattended.js';
 import type { InferredFlags } from '@oclif/core/interfaces';
@@ -159,7 +159,7 @@ Containers are updated one at a time, and each must be healthy again before the 
         signal,
         allowsMissing: flags.watch,
         onContainer: (outcome) => this.#printOutcome(outcome),
-        onInterrupted: (outcome) => this.output.printInfo(renderDelivery(outcome, this.output.style.stderr)),
+        onInterrupted: (outcome) => this.#printInterrupted(outcome),
         onWarning: (warning) => this.output.printWarning(warning),
         onWait: (message) => this.output.printInfo(message),
         onStart: (work) => {
@@ -231,6 +231,11 @@ Containers are updated one at a time, and each must be healthy again before the 
     if (outcome.warning !== null) this.output.printWarning(`${outcome.container}: ${outcome.warning}`);
   }
 
+  #printInterrupted(outcome: DeliveryOutcome): void {
+    const { container, error } = outcome;
+    this.output.printInfo(error ? `${container}: ${error.message}` : renderDelivery(outcome, this.output.style.stderr));
+  }
+
   /** Prints one event of `--watch`. Returns false if stdout was closed. */
   #writeEvent(outcome: DeliveryOutcome): Promise<boolean> {
     if (outcome.warning !== null) this.output.printWarning(`${outcome.container}: ${outcome.warning}`);
@@ -279,7 +284,7 @@ function deliveryFailedError(version: string, outcomes: readonly DeliveryOutcome
   return new ZkdError('partial', message, {
     details,
     suggestions: [
-      ...failed.flatMap(({ error }) => error?.suggestions ?? []),
+      ...uniqueSuggestions(failed.flatMap(({ error }) => error?.suggestions ?? [])),
       'Fix the cause, and run the command again to continue the delivery',
     ],
   });

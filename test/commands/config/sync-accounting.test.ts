@@ -1,4 +1,5 @@
 /** `config sync --service` names each container that does not get the file, and each file that a failure has left. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { digestId, parseAcl } from '../../../src/zookeeper/index.js';
 import { env, fileOf, PATH, sync, useConfigDelivery, world, worldOf } from '../../support/fixtures/config-delivery.js';
@@ -83,11 +84,44 @@ it('a second round leaves the other containers alone, even if they have rewritte
   expect(reloaded).toEqual(['web-1', 'web-2', 'web-3', 'web-4']);
 });
 
-it('a container that crashes after its check causes a warning', async () => {
-  onReload((name) => name === 'web-3' && world.engine.exit('web-1', 1));
-  expect((await sync([...SERVICE, '--exec', 'reload'])).stderr).toContain(
-    'web-1 has received the file, but it is not running',
+describe('a container that ends after its check', () => {
+  const syncWhile = (action: () => unknown) => {
+    onReload((name) => name === 'web-2' && action());
+    return sync([...SERVICE, '--exec', 'reload']);
+  };
+
+  it.each(['no', 'unless-stopped'] as const)(
+    'stops the delivery by a crash, with the restart policy %s',
+    async (policy) => {
+      await world.engine.setRestartPolicy('web-1', policy);
+      const { exitCode, stderr } = await syncWhile(() => world.engine.exit('web-1', 1));
+      expect([exitCode, fileOf('web-3')]).toEqual([9, undefined]);
+      expect(stderr).toContain('web-1: it exited with code 1 after it had received the file');
+    },
   );
+
+  it.each([
+    ['somebody stops it', () => world.engine.stopContainer('web-1')],
+    ['its program has finished', () => world.engine.exit('web-1', 0)],
+  ])('causes only a warning if %s', async (_, action) => {
+    const { exitCode, stderr } = await syncWhile(action);
+    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('web-1 has received the file, but it is not')]);
+  });
+
+  it('causes no warning if it was only renamed', async () => {
+    const { exitCode, stdout, stderr } = await syncWhile(async () => {
+      await world.engine.renameContainer('web-1', 'web-a');
+      await world.engine.renameContainer('web-3', 'web-c');
+    });
+    expect([exitCode, fileOf('web-c'), stderr]).toEqual([0, 'COLOR=blue\n', expect.not.stringContaining('Warning')]);
+    expect(stdout).toContain('Updated 3 of 3 containers (');
+  });
+});
+
+it('a container that is paused during its check is skipped', async () => {
+  onReload((name) => name === 'web-1' && void sleep(200).then(() => world.engine.pauseContainer(name)));
+  const { exitCode, document } = await syncJson('--exec', 'reload');
+  expect({ exitCode, document }).toMatchObject({ exitCode: 0, document: { skipped: [{ cause: 'it is paused' }] } });
 });
 
 it('a program that crashes as soon as its file is written stops the delivery', async () => {

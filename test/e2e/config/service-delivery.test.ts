@@ -41,6 +41,23 @@ describe('a file that crashes a replica of docker run --rm', () => {
     },
   );
 
+  it('stops the delivery even after the check of that replica', async () => {
+    const [first, second, third] = await Promise.all([
+      app.add(1, ...RUN_WITH_RM),
+      app.add(2, ...RUN_WITH_RM),
+      app.add(3, ...RUN_WITH_RM),
+    ]);
+    await prepare('broken');
+    await app.touch(first, '/tmp/go');
+    const result = await syncWhile(second, async () => {
+      await docker('kill', '--signal', 'HUP', first);
+      await expect.poll(() => app.stateOf(first), { timeout: 60_000 }).toBeUndefined();
+      await app.touch(second, '/tmp/go');
+    });
+    expect(result).toMatchObject({ exitCode: 9, stderr: containing(`${first}: it exited with code 1 after`) });
+    expect(await app.colorOf(third)).toBe('blue');
+  });
+
   it('is not tried again by --watch', async () => {
     const [first, second] = await Promise.all([app.add(1, ...RUN_WITH_RM), app.add(2, ...RUN_WITH_RM)]);
     await prepare('broken');

@@ -31,6 +31,8 @@ export interface Examination {
   /** Whether an interrupted delivery has left a file that it had not verified yet. */
   readonly isUnfinished: boolean;
   readonly isStranded?: boolean;
+  /** The container, if it was healthy. Only then does a later crash say something about the file. */
+  readonly healthy?: ContainerDetails;
 }
 
 export async function examine(
@@ -47,7 +49,12 @@ export async function examine(
   const results = await Promise.all(paths.map((path) => isUnverified(engine, container.id, path))).catch(
     ignoreError('The delivery reports why the file cannot be read', { fallback: [] }),
   );
-  return { condition, hasContent, isUnfinished: results.some(Boolean) };
+  return {
+    condition,
+    hasContent,
+    isUnfinished: results.some(Boolean),
+    ...(condition === 'healthy' && { healthy: container }),
+  };
 }
 
 async function isUnverified(engine: Engine, containerId: string, path: string): Promise<boolean> {
@@ -74,6 +81,14 @@ export function rejectionOf(
   if (isFirstStart && hasCode(error, 'timeout')) return undefined;
   // The text and the output of a command may contain secrets.
   const cause = kind === 'notification' ? 'its --exec command, signal or restart failed' : messageOf(error);
+  return createRejection(version, container, { kind, cause });
+}
+
+export function createRejection(
+  version: string,
+  container: ContainerDetails,
+  { kind, cause }: Pick<Rejection, 'kind' | 'cause'>,
+): Rejection {
   return {
     version,
     container: container.name,

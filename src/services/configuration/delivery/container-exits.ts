@@ -53,8 +53,8 @@ export async function isRemoved(engine: Engine, { id, autoRemove }: ContainerDet
 }
 
 /**
- * Runs `wait`. If it fails because someone stopped the container, rejects with the reason `not-running` instead, since
- * the new file did not cause the failure. If someone restarted the container, it waits again.
+ * Runs `wait`. If it fails because someone stopped or paused the container, rejects with the reason `not-running`
+ * instead, since the new file did not cause the failure. If someone restarted the container, it waits again.
  */
 export async function detectExternalStop(
   engine: Engine,
@@ -64,6 +64,7 @@ export async function detectExternalStop(
   const startedAt = performance.now();
   await wait().catch(async (error: unknown) => {
     if (!hasReason(error, 'unwell') && !hasCode(error, 'timeout')) throw error;
+    if ((await engine.findContainer(containerId))?.state === 'paused') throw stoppedError();
     const stop = await findStop(engine, containerId, { startedAt, signal });
     if (!stop) throw error;
     const hasStartedAgain = async (): Promise<boolean> => {
@@ -101,29 +102,52 @@ export async function detectCrash<T>(
   });
 }
 
-/**
- * Explains why a container no longer runs. Returns undefined if somebody has stopped or removed it since `startedAt`.
- * The signal and the restart of `after` are zkd's own, so they do not count.
- */
+/** Explains why a container no longer runs. Returns undefined if somebody has stopped it since `startedAt`. */
 export async function findCrash(
   engine: Engine,
-  { id: containerId, stopSignal }: ContainerDetails,
+  container: ContainerDetails,
   after: AfterDelivery,
   startedAt: number,
 ): Promise<Crash | undefined> {
+  const runs = await readRuns(engine, container.id, startedAt);
+  return explainEnd(runs.at(-1) ?? [], container, after);
+}
+
+/** Finds a crash since `startedAt`. Unlike {@link findCrash}, it needs an exit code that shows a failure. */
+export async function findLateCrash(
+  engine: Engine,
+  container: ContainerDetails,
+  after: AfterDelivery,
+  startedAt: number,
+): Promise<Crash | undefined> {
+  const runs = await readRuns(engine, container.id, startedAt);
+  const ends = runs.flatMap((run) => explainEnd(run, container, after) ?? []);
+  return ends.find(({ exitCode }) => exitCode !== null && exitCode !== 0);
+}
+
+/** Reads the events of a container, and splits them at each start. */
+async function readRuns(engine: Engine, containerId: string, startedAt: number): Promise<EngineEvent[][]> {
   // The engine may report a stop only just before the end of the removal.
   const isSettled = async (): Promise<boolean> => (await engine.findContainer(containerId))?.state !== 'removing';
   await waitUntil(isSettled, STATE_CHANGE);
   // The query ends by itself, and its result is needed after an interruption too.
   const period = { startedAt: startedAt - KILL_DELAY_MS, signal: new AbortController().signal };
-  const events = await readEvents(engine, containerId, period);
-  const lastRun = events.slice(events.findLastIndex(({ action }) => action === 'start') + 1);
-  const ofOthers = lastRun.filter((event) => after.kind !== 'signal' || !isSignal(event, after.signal));
-  if (ofOthers.some((event) => isStop(event) || isSignal(event, stopSignal))) return undefined;
-  const exitCode = lastRun.find(({ action }) => action === 'die')?.attributes['exitCode'];
+  const runs: EngineEvent[][] = [[]];
+  for (const event of await readEvents(engine, containerId, period)) {
+    if (event.action === 'start') runs.push([]);
+    else runs.at(-1)?.push(event);
+  }
+  return runs;
+}
+
+/** Returns undefined if somebody has stopped this run. The signal of `after` is zkd's own, so it does not count. */
+function explainEnd(run: readonly EngineEvent[], container: ContainerDetails, after: AfterDelivery): Crash | undefined {
+  const ofOthers = run.filter((event) => after.kind !== 'signal' || !isSignal(event, after.signal));
+  if (ofOthers.some((event) => isStop(event) || isSignal(event, container.stopSignal))) return undefined;
+  const exitCode = run.find(({ action }) => action === 'die')?.attributes['exitCode'];
   return {
     exitCode: exitCode === undefined ? null : Number(exitCode),
-    outOfMemory: lastRun.some(({ action }) => action === 'oom'),
+    outOfMemory: run.some(({ action }) => action === 'oom'),
   };
 }
 

@@ -8,7 +8,7 @@ import type { RenderedContent, SourceRoots, DeliverySource } from './delivery-so
 import { readRecord, recordPath, writeRecord, type TargetRecord } from './delivery-records.js';
 import type { Target } from './delivery-targets.js';
 import type { ContainerDelivery, ContainerOutcome } from './container-delivery.js';
-import { describeFileState, describeLeftFiles } from './left-state.js';
+import { addClause, describeFileState, describeLeftFiles } from './left-state.js';
 import type { RestartDrain, RestartDrainRequest } from './restart-drain.js';
 import type { MaxUnavailable, UpdateTarget } from './rolling.js';
 import type { Rejection } from './rejections.js';
@@ -226,7 +226,7 @@ async function withFileState(error: ZkdError, engine: Engine, delivery: Containe
   const state = await describeFileState(engine, delivery, error);
   if (state === undefined) return error;
   const { code, message, suggestions, details } = error;
-  return new ZkdError(code, `${message}; ${state}`, { cause: error, suggestions, details });
+  return new ZkdError(code, addClause(message, state), { cause: error, suggestions, details });
 }
 
 export const asZkdError = (error: unknown): ZkdError =>

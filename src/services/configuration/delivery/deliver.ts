@@ -6,7 +6,7 @@
 import type { Engine } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import { examine, rejectionOf, type Examination } from './canary.js';
+import { createRejection, examine, rejectionOf, type Examination } from './canary.js';
 import {
   asZkdError,
   deliverToContainer,
@@ -23,6 +23,7 @@ import { writeRecord } from './delivery-records.js';
 import type { ContainerDelivery, ContainerOutcome } from './container-delivery.js';
 import { deliverIntoContainer, isDelivered } from './into-container.js';
 import { deliverIntoStoppedContainer } from './into-stopped-container.js';
+import { LateCrashWatch, lateCrashError } from './late-crashes.js';
 import { describeRejection, type Rejection } from './rejections.js';
 import { failedRollbackOf } from './rollback.js';
 import { resolveMaxUnavailable, nextTargets } from './rolling.js';
@@ -61,6 +62,7 @@ class RollingDelivery {
   readonly #replicas: readonly Replica[];
   readonly #inService: readonly Replica[];
   readonly #limit: number;
+  readonly #updated: LateCrashWatch<Replica>;
   /** Whether a container has been healthy with the content, or the delivery checks no health at all. */
   #isVerified: boolean;
   #isRejected = false;
@@ -72,6 +74,7 @@ class RollingDelivery {
     this.#engine = engine;
     this.#request = request;
     this.#replicas = replicas;
+    this.#updated = new LateCrashWatch(engine, request.after);
     this.#inService = replicas.filter(({ isStopped, isOutOfService }) => !isStopped && !isOutOfService);
     this.#limit = resolveMaxUnavailable(request.maxUnavailable, this.#inService.length);
     const isInUse = this.#inService.some(({ hasContent, condition }) => hasContent && condition === 'healthy');
@@ -148,8 +151,23 @@ class RollingDelivery {
       }
       if (inFlight.size === 0) break;
       await Promise.race(inFlight);
+      const hasWork = this.#inService.some(({ progress }) => progress === 'waiting' || progress === 'in-flight');
+      await this.#failLateCrashes({ isFinal: !hasWork });
     }
     signal.throwIfAborted();
+  }
+
+  /** Stops the delivery if a container has crashed since its turn. */
+  async #failLateCrashes(options: { readonly isFinal: boolean }): Promise<void> {
+    const { content, signal, onRejected } = this.#request;
+    if (signal.aborted) return;
+    for (const { key: replica, container, cause } of await this.#updated.takeCrashes(options)) {
+      replica.progress = 'failed';
+      replica.outcome = { ...replica.outcome, outcome: 'failed', error: lateCrashError(cause), warning: null };
+      this.#isRejected = true;
+      await onRejected?.(createRejection(content.version, container, { kind: 'unhealthy', cause }));
+      this.#report(replica);
+    }
   }
 
   async #update(replica: Replica, isCanary: boolean): Promise<void> {
@@ -175,6 +193,8 @@ class RollingDelivery {
     replica.progress = hasFailed ? 'failed' : 'done';
     if (isChecked && !replica.hasContent && hasFile(replica.outcome)) this.#isVerified = true;
     if (!replica.isOutOfService && replica.outcome.outcome === 'delivered') this.#hasProgressed = true;
+    if (replica.healthy && replica.outcome.outcome === 'delivered' && !this.#request.isKnownGood)
+      this.#updated.add(replica, replica.healthy);
     // A process that has lost its lease may have seen the effects of another delivery, or a timeout of its own pause.
     if (hasFailed && rejection && !hasReason(replica.outcome.error, 'lease-lost')) {
       this.#isRejected = true;
@@ -214,6 +234,7 @@ class RollingDelivery {
     if (!this.#request.includesExited) return false;
     const container = await this.#engine.findContainer(replica.container);
     if (container?.state === 'running' || container?.state === 'restarting') return true;
+    if (container?.state === 'paused' && !this.#isVerified) throw uncheckedError('it was paused');
     if (container?.state !== 'exited') return false;
     if (!this.#isVerified) throw uncheckedError('it stopped');
     replica.isStopped = true;
@@ -241,7 +262,9 @@ class RollingDelivery {
 }
 
 const uncheckedError = (event: string): ZkdError =>
-  new ZkdError('failure', `${event} before any container was healthy with the new file`);
+  new ZkdError('failure', `${event} before any container was healthy with the new file`, {
+    suggestions: ['If no container runs, the same command now delivers the file without a check'],
+  });
 
 /** Whether a stopped instance did not get the file. That is not a failure as long as the service has running ones. */
 function isSkipped(
@@ -260,7 +283,9 @@ const isLeftOut = (update: ContainerUpdate, all: readonly ContainerUpdate[]): bo
 function describeMiss(update: ContainerUpdate): string {
   if (hasDeparted(update)) return 'it was stopped or removed during the delivery';
   const { error } = update.outcome;
-  return error ? `it is not running, and did not get the file: ${error.message}` : 'the delivery has stopped before it';
+  return error
+    ? `it is not running, and did not get the file: ${error.message}`
+    : 'it is not running, and another container has failed first';
 }
 
 /** Returns the outcomes, and reports the instances that have none. */

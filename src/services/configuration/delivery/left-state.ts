@@ -7,6 +7,12 @@ import type { ContainerDelivery } from './container-delivery.js';
 
 const UNKNOWN_STATE = 'zkd could not check which file the container has';
 
+/** Adds a clause to the first line of a message. The other lines may be a container's log. */
+export function addClause(message: string, clause: string): string {
+  const [first, ...others] = message.split('\n');
+  return [`${first}; ${clause}`, ...others].join('\n');
+}
+
 /** Says in a clause which file the container has after `error`. Returns undefined if there is no such container. */
 export async function describeFileState(
   engine: Engine,

@@ -1,5 +1,5 @@
 /** Plans a single delivery: finds the targets, and creates the file with its current content. */
-import type { Engine } from '../../../engine/index.js';
+import type { ContainerSummary, Engine } from '../../../engine/index.js';
 import { viewEngine, type RegistryIdentity } from '../../registry/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { DeliveryOutcome, DeliveryRequest, DeliveryRules } from './container-update.js';
@@ -32,6 +32,8 @@ export interface DeliveryContext extends Pick<DeliveryRequest, 'onInterrupted'> 
 
 export interface DeliveryPlan extends DeliveryRequest {
   readonly skips: readonly Skip[];
+  /** All containers of the engine. */
+  readonly containers: readonly ContainerSummary[];
 }
 
 /**
@@ -58,5 +60,15 @@ export async function planDelivery(
   const sources = await readSources(session, sourcesRequestOf(request.source, request.roots), context.signal);
   const content = await renderContent(request.source, sources, context.signal);
   const isSecret = await hasSecrets(session, sources.configuration);
-  return { ...request, ...context, engine: view.engine, targets, skips, includesExited: true, content, isSecret };
+  return {
+    ...request,
+    ...context,
+    engine: view.engine,
+    containers: view.containers,
+    targets,
+    skips,
+    includesExited: true,
+    content,
+    isSecret,
+  };
 }

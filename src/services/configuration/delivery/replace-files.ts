@@ -15,6 +15,7 @@ import {
   type Crash,
 } from './container-exits.js';
 import { versionOf } from './delivery-source.js';
+import { addClause } from './left-state.js';
 import type { RestartDrain } from './restart-drain.js';
 import { restoreAfterExit, rollBack, type FileReplacement, type RollbackReport } from './rollback.js';
 import { waitUntilHealthy } from './wait-until-healthy.js';
@@ -38,7 +39,6 @@ interface Failure {
   readonly kind: FileFailure['kind'];
 }
 
-const NOT_RESTORED: RollbackReport = { summary: 'the old file could not be restored', details: {} };
 const ALREADY_HAD_FILE: RollbackReport = {
   summary: 'nothing was rolled back, because the container already had this file',
   details: {},
@@ -137,12 +137,22 @@ async function rejectIfRemoved(attempt: Attempt, { kind }: Failure): Promise<voi
   if (!(await isRemoved(engine, container))) return;
   // The events of a restart are those of a stop. Docker 20.10 sometimes removes such a container between the two steps.
   if (container.autoRemove === true && delivery.after.kind === 'restart' && kind === 'notification')
-    throw failedWithFileError('it was started with --rm, and was removed during its restart', NOT_RESTORED);
+    throw removedError(attempt, 'it was started with --rm, and was removed during its restart');
   const crash = await findCrash(engine, container, delivery.after, startedAt);
   if (!crash) throw stoppedError();
   const error = crashError(`${describeExit(crash)}, and was then removed`);
   reportFailure(attempt, { error, kind: 'unhealthy' });
-  throw failedWithFileError(error, NOT_RESTORED);
+  throw removedError(attempt, error.message);
+}
+
+function removedError({ container, comparison }: Attempt, cause: string): ZkdError {
+  const hadFile = comparison.found.some(({ backup }) => backup);
+  return new ZkdError('failure', hadFile ? `${cause}; the old file could not be restored` : cause, {
+    suggestions: [
+      `Create ${container.name} again. If the file is the cause, another run would remove the next container`,
+    ],
+    details: { reason: 'failed-with-file' },
+  });
 }
 
 function reportFailure({ container, delivery, comparison }: Attempt, failure: Failure): void {
@@ -152,7 +162,7 @@ function reportFailure({ container, delivery, comparison }: Attempt, failure: Fa
 const crashError = (message: string): ZkdError => new ZkdError('failure', message, { details: { reason: 'unwell' } });
 
 const failedWithFileError = (cause: unknown, { summary, details }: RollbackReport): ZkdError =>
-  new ZkdError('failure', `${messageOf(cause)}; ${summary}`, {
+  new ZkdError('failure', addClause(messageOf(cause), summary), {
     cause,
     details: { ...details, reason: 'failed-with-file' },
   });

@@ -56,7 +56,8 @@ class ServiceDelivery {
     if (snapshot && latecomers.length > 0) snapshot = await this.#deliverAndList(latecomers, this.#isInUse(snapshot));
     if (snapshot) this.#warnAboutStopped(snapshot);
     const skips = snapshot ? this.#selectSkips(snapshot) : this.plan.skips;
-    const missed = [...this.#missed.values()].filter(({ container }) => !skips.some(isAbout(container)));
+    const isNamed = ({ container }: Skip): boolean => skips.some((skip) => skip.container === container);
+    const missed = [...this.#missed.values()].filter((skip) => !isNamed(skip) && !this.#wasRenamed(skip, snapshot));
     this.spec.onSkip?.([...skips, ...missed]);
     return [...this.#outcomes.values()];
   }
@@ -89,6 +90,12 @@ class ServiceDelivery {
     return containers.some((container) => container.name === name && this.#received.has(container.id));
   }
 
+  /** Such a container has its outcome or its line under the new name. */
+  #wasRenamed({ container: name }: Pick<Skip, 'container'>, snapshot: Snapshot | undefined): boolean {
+    const id = this.plan.containers.find((container) => container.name === name)?.id;
+    return snapshot?.containers.some((container) => container.id === id && container.name !== name) === true;
+  }
+
   #isInUse(snapshot: Snapshot): boolean {
     return snapshot.targets.some(({ container, isHealthy }) => isHealthy && this.#hasReceived(container, snapshot));
   }
@@ -109,18 +116,14 @@ class ServiceDelivery {
     return [...others, ...latecomers];
   }
 
-  /** A program can crash later than its check has lasted. */
-  #warnAboutStopped({ containers }: Snapshot): void {
+  /** Somebody may have stopped a container after its turn, or its program may have ended. */
+  #warnAboutStopped(snapshot: Snapshot): void {
     for (const { container: name, outcome, warning } of this.#outcomes.values()) {
-      const container = containers.find((candidate) => candidate.name === name);
+      const container = snapshot.containers.find((candidate) => candidate.name === name);
       if (outcome !== 'delivered' || warning !== null || container?.state === 'running') continue;
+      if (this.#wasRenamed({ container: name }, snapshot)) continue;
       const state = describeContainerState(classifyContainer(container));
       this.context.onWarning(`${name} has received the file, but ${state}`);
     }
   }
 }
-
-const isAbout =
-  (name: string) =>
-  ({ container }: Skip): boolean =>
-    container === name;
