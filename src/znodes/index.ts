@@ -72,6 +72,7 @@ export { rehearse } from './transfer/rehearse.js';
 export { planUndelete, type DeletedRecord, type RecreatedNode, type UndeletePlan } from './transfer/undelete-plan.js';
 export { planUnwrite, type SkippedNode, type UnwritePlan, type WrittenNode } from './transfer/unwrite-plan.js';
 export { hasSequenceNumber } from './transfer/implied-counter.js';
+export { isSameAcl } from './transfer/same-node.js';
 export { isTemporaryAcl } from './transfer/temporary-acl.js';
 export { Spool } from './spool/spool.js';
 export type { PastRecord, PastTree } from './transfer/compare-past.js';

@@ -37,13 +37,13 @@ export const stepsOf = (session: bigint) => ({
     type: OP.set,
     writeBody: (body) => body.string(path).string(data).int(version),
   }),
-  setAcl: (path: string, acl: readonly AclEntry[]): Step => ({
+  setAcl: (path: string, acl: readonly AclEntry[], aclVersion = 1): Step => ({
     session,
     type: OP.setAcl,
     writeBody(body) {
       body.string(path).int(acl.length);
       for (const { scheme, id, permissions } of acl) body.int(permissionBits(permissions)).string(scheme).string(id);
-      return body.int(1);
+      return body.int(aclVersion);
     },
   }),
   readOnly: (path: string): Step => ({

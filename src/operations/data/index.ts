@@ -61,7 +61,7 @@ export {
   type LiveOrigin,
   type OpenedData,
 } from './sources/open-data.js';
-export { readLoggedChanges } from './logged-changes.js';
+export { readLoggedChanges, type ChangeOrigin } from './logged-changes.js';
 export { searchEarlierData, type EarlierData } from './earlier-data.js';
 export {
   hasLogs,

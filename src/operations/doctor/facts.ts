@@ -65,6 +65,21 @@ export interface Claim {
   readonly owner?: string;
 }
 
+/** A change that a replaced transaction log has, but the live tree does not. */
+export interface LostChange {
+  /** `hidden` means that the ACL of the znode has prevented the comparison. */
+  readonly kind: 'write' | 'delete' | 'acl' | 'hidden';
+  readonly path: string;
+  /** The volume of that log. */
+  readonly volume: string;
+}
+
+export interface LostZnodes {
+  readonly changes: readonly LostChange[];
+  /** The volumes whose logs were not read to their end, and may have more lost changes. */
+  readonly unreadVolumes: readonly string[];
+}
+
 export interface Facts {
   readonly nowMs: number;
   readonly servers: readonly ServerFacts[];
@@ -94,11 +109,8 @@ export interface Facts {
   /** Set if the unused volumes were searched, because the data is new or a client misses some. */
   readonly earlierData?: EarlierDataFacts;
   readonly claims?: ReadonlyMap<ClientProblem, Claim>;
-  /**
-   * The znodes that only the replaced logs have, by the volume of those logs. Undefined if they were not compared.
-   * A volume with a damaged log is listed even without znodes, because the damage may hide some.
-   */
-  readonly lostZnodes?: ReadonlyMap<string, readonly string[]>;
+  /** Undefined unless replaced transaction logs were compared with the live tree. */
+  readonly lostZnodes?: LostZnodes;
   readonly tree?: TreeFacts;
   /** Whether the walk through the tree was requested, but has failed. */
   readonly isTreeUnreadable?: boolean;

@@ -17,8 +17,6 @@ import { setupOf } from './members.js';
 
 /** A member cannot have got the data from the others within this time after its start. */
 const MIN_SYNC_MS = 2000;
-/** More steps would not fit into the conclusion. */
-const MAX_RESTORES = 3;
 
 /** A container that has got the snapshots of an earlier one, but a new volume for its logs. */
 export interface Replacement {
@@ -83,7 +81,7 @@ export function selectPredecessors(
 export interface LostLogs {
   readonly first: ServerFacts;
   readonly affected: readonly ServerFacts[];
-  /** One volume for each time that the containers were recreated, the oldest first. */
+  /** The volumes with the old logs of all members, the oldest first. */
   readonly volumes: readonly string[];
 }
 
@@ -92,8 +90,7 @@ export function findLostLogs({ servers, voters }: Facts): LostLogs | undefined {
   const affected = servers.filter(({ orphanedLogs }) => orphanedLogs !== undefined);
   const [first] = affected;
   if (!first?.orphanedLogs || affected.length < quorumOf(voters)) return undefined;
-  const volumes = first.orphanedLogs.filter((_, index) => index % affected.length === 0);
-  return { first, affected, volumes: volumes.slice(0, MAX_RESTORES).toReversed() };
+  return { first, affected, volumes: first.orphanedLogs.toReversed() };
 }
 
 /** Returns the zxid of the snapshot that the old logs continue, or 0 if that is unknown. */

@@ -28,7 +28,7 @@ interface Creation extends StoredNode {
 export type LoggedChange =
   | ({ readonly type: 'created' } & Creation)
   | ({ readonly type: 'changed' } & Pick<StoredNode, 'path' | 'data' | 'version'>)
-  | ({ readonly type: 'acl' } & Pick<StoredNode, 'path' | 'acl'>)
+  | ({ readonly type: 'acl'; readonly aclVersion: number } & Pick<StoredNode, 'path' | 'acl'>)
   | { readonly type: 'deleted'; readonly path: string };
 
 /** Returns the changes that a transaction makes. Throws `failure` for an unknown or malformed transaction. */
@@ -53,7 +53,7 @@ function decode(type: number, body: PacketReader, header: TransactionHeader): Lo
     case OP.reconfig:
       return [{ type: 'changed', path: body.string(), data: body.buffer(), version: body.int() }];
     case OP.setAcl:
-      return [{ type: 'acl', path: body.string(), acl: body.aclEntries() }];
+      return [{ type: 'acl', path: body.string(), acl: body.aclEntries(), aclVersion: body.int() }];
     case OP.delete:
     case OP.deleteContainer:
       return [{ type: 'deleted', path: body.string() }];

@@ -4,8 +4,8 @@ import { OP } from '../jute/index.js';
 import { changesOf } from './changes.js';
 import { DIGEST_BYTES, formatRecord, isBareClose, LOG_HEADER, LogReader, type Transaction } from './transaction-log.js';
 
-/** The transactions that end with a number which `changesOf` does not read: a version, a timeout or an error code. */
-const TYPES_WITH_LAST_NUMBER: readonly number[] = [OP.setAcl, OP.open, OP.error];
+/** The transactions that end with a number which `changesOf` does not read: a timeout or an error code. */
+const TYPES_WITH_LAST_NUMBER: readonly number[] = [OP.open, OP.error];
 
 function hasDigest(transaction: Transaction): boolean {
   const { type, body, bytes } = transaction;

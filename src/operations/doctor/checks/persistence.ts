@@ -1,7 +1,7 @@
 /** Checks that the data outlives a restart of each server, and its container or pod. Pure. */
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { Unavailable, type Disk, type PodMount, type PodState } from '../../../servers/access/index.js';
-import { reportReplacedLogs } from '../causes/storage.js';
+import { reportReplacedLogs } from '../causes/lost-logs.js';
 import { suggestNamedVolumes } from '../definition/compose-steps.js';
 import { serviceOf } from '../definition/config-source.js';
 import { listFoldersToMove, listVolatileFolders, losesDataWithContainer } from '../storage.js';

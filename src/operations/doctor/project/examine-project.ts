@@ -12,7 +12,7 @@ import {
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { searchEarlierData, type EarlierData } from '../../data/index.js';
 import type { DoctorRequest } from '../examine/request.js';
-import type { Facts } from '../facts.js';
+import type { Facts, LostZnodes } from '../facts.js';
 import { hasEmptyTree, isAvailable, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { findDataStorage } from '../storage.js';
@@ -58,8 +58,14 @@ export async function examineProject(servers: Facts, request: ProjectRequest): P
   ];
   const clues = selectClues(reports);
   const lostZnodes = await findLostZnodes(facts, clues, live);
-  if (!request.searchesEarlierData || lostZnodes?.size || !needsSearch(facts, reports)) return { ...facts, lostZnodes };
+  if (!request.searchesEarlierData || mayNeedRestore(lostZnodes) || !needsSearch(facts, reports))
+    return { ...facts, lostZnodes };
   return { ...facts, lostZnodes, earlierData: await examineEarlierData(facts, clues, live) };
+}
+
+function mayNeedRestore(lostZnodes: LostZnodes | undefined): boolean {
+  const { changes = [], unreadVolumes = [] } = lostZnodes ?? {};
+  return unreadVolumes.length > 0 || changes.some(({ kind }) => kind === 'write');
 }
 
 async function readApplications({ servers }: Facts, live: LiveTree): Promise<ProjectLogs | undefined> {

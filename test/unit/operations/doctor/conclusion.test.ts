@@ -464,11 +464,15 @@ describe('containers that have left their logs on anonymous volumes', () => {
     },
     orphanedLogs: volumes,
   });
-  const stepsFor = (server: Server, lostZnodes: Facts['lostZnodes'] = new Map([['a', ['/orders']]])) =>
+  const lostWritesOn = (...volumes: string[]): Facts['lostZnodes'] => ({
+    changes: volumes.map((volume) => ({ kind: 'write', path: `/${volume}`, volume })),
+    unreadVolumes: [],
+  });
+  const stepsFor = (server: Server, lostZnodes = lostWritesOn('a')) =>
     reportOn([server, server, server], { lostZnodes }).conclusion.nextSteps;
 
   it('get no restore once the live tree has their znodes', () => {
-    expect(stepsFor(withOrphans('a', 'b', 'c'), new Map())).toEqual([]);
+    expect(stepsFor(withOrphans('a', 'b', 'c'), lostWritesOn())).toEqual([]);
   });
 
   it('get only a preview if they were not compared with the live tree', () => {
@@ -477,7 +481,9 @@ describe('containers that have left their logs on anonymous volumes', () => {
   });
 
   it('get only a preview if damage may hide their znodes', () => {
-    expect(stepsFor(withOrphans('a', 'b', 'c'), new Map([['a', []]]))[0]).toMatch(/--from-volume a --dry-run$/);
+    expect(stepsFor(withOrphans('a', 'b', 'c'), { changes: [], unreadVolumes: ['a'] })[0]).toMatch(
+      /--from-volume a --dry-run$/,
+    );
   });
 
   it('are moved to named volumes one at a time, and keep no anonymous volume', () => {
@@ -519,7 +525,7 @@ describe('containers that have left their logs on anonymous volumes', () => {
   });
 
   it('get one restore for each time that they were recreated, the oldest first', () => {
-    const lostZnodes = new Map(['new1', 'old1'].map((volume) => [volume, [`/${volume}`]]));
+    const lostZnodes = lostWritesOn('new1', 'old1');
     const steps = stepsFor(withOrphans('new1', 'new2', 'new3', 'old1', 'old2', 'old3'), lostZnodes);
     expect(steps.flatMap((step) => /--from-volume (\w+)$/.exec(step)?.[1] ?? [])).toEqual(['old1', 'new1']);
   });

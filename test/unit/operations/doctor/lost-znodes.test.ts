@@ -1,92 +1,325 @@
-/** The doctor compares the transaction logs of a replaced volume with the live tree. */
-import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { Facts, ServerFacts } from '../../../../src/operations/doctor/index.js';
-import type { LiveTree } from '../../../../src/operations/doctor/project/live-tree.js';
-import { findLostZnodes } from '../../../../src/operations/doctor/project/lost-znodes.js';
-import { FakeEngine } from '../../../fakes/fake-engine.js';
-import { FakeZooKeeper, openFakeSession } from '../../../fakes/fake-session.js';
-import { logOf, START_MS, stepsOf } from '../../../support/data-files.js';
-import { diagnose, factsWith, HEALTHY, inside, RUNTIME, status } from '../../../support/doctor-facts.js';
+/** The doctor compares the transaction logs of replaced volumes with the live tree. */
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { DataClue } from '../../../../src/servers/client-log/index.js';
+import { parseAcl, type AclEntry } from '../../../../src/zookeeper/index.js';
+import { flipped, stepsOf } from '../../../support/data-files.js';
+import {
+  CURRENT,
+  formatLogOf,
+  ReplacedLogsWorld,
+  runAt,
+  startOf,
+  volumeOf,
+} from '../../../support/worlds/replaced-logs.js';
 
-const OLD_VOLUME = 'old-logs';
 const app = stepsOf(1n);
-const OLD_LOG = logOf(1n, [app.create('/orders', 'first'), app.set('/orders', 'second')]);
-const CREATION_MS = START_MS + 1000;
-const LAST_WRITE_MS = START_MS + 2000;
+const UNCHECKED = 'zkd could not check which writes are missing';
+const BEFORE_LOSS_MS = startOf(0);
+const AFTER_LOSS_MS = startOf(CURRENT) + 1000;
 
-const SERVER: ServerFacts = {
-  ...HEALTHY,
-  ...status({ mode: 'standalone' }),
-  ...inside({ dataLogDir: '/datalog' }),
-  disks: HEALTHY.disks?.map((disk) => ({ ...disk, mountPoint: '/datalog' })),
-  runtime: {
-    ...RUNTIME,
-    anonymousVolumes: ['/datalog'],
-    container: {
-      image: 'zookeeper',
-      startedAtMs: 0,
-      finishedAtMs: 0,
-      isRestarting: false,
-      healthCheckOutput: '',
-      volumes: { '/data': 'snapshots', '/datalog': 'new-logs' },
-    },
-  },
-  orphanedLogs: [OLD_VOLUME],
-};
-const FACTS = factsWith({}, { servers: [SERVER], voters: 1 });
+let world: ReplacedLogsWorld;
 
-afterEach(() => void vi.useRealTimers());
+beforeEach(() => {
+  world = new ReplacedLogsWorld();
+});
 
-/** Returns an engine with the container of the server, and with the old log on an unused volume. */
-async function createEngine(): Promise<FakeEngine> {
-  const engine = new FakeEngine();
-  engine.addImage('zookeeper');
-  await engine.createContainer({ name: RUNTIME.name, image: 'zookeeper' });
-  const mounts = [{ volume: OLD_VOLUME, target: '/datalog' }];
-  const earlier = await engine.createContainer({ name: 'earlier', image: 'zookeeper', mounts });
-  const owner = { uid: 1000, gid: 1000 };
-  await engine.writeFiles(earlier, [
-    { path: '/datalog/version-2', mode: 0o755, ...owner },
-    { path: '/datalog/version-2/log.1', mode: 0o644, content: OLD_LOG, ...owner },
-  ]);
-  await engine.removeContainer(earlier);
-  // This is the output of the script that lists the data folders of the mounted volumes.
-  const listing = ['1 /search/0', '1 /search/0/version-2', '2 /search/0/version-2/log.1'];
-  engine.onExec = () => ({ stdout: Buffer.from(listing.join('\n')) });
-  return engine;
+/** Writes a znode of the live tree. */
+const putAt = (timeMs: number, ...args: Parameters<typeof world.znodes.put>): Promise<void> =>
+  runAt(timeMs, () => world.znodes.put(...args));
+
+/** Returns the state, the result of the check, and the volumes of its restore steps. */
+async function examine() {
+  const { conclusion, checks } = await world.askDoctor();
+  const { status, message = '', cures = [] } = checks.find(({ id }) => id === 'persistence') ?? {};
+  const restored = cures.flatMap((step) => /znode restore .*--from-volume (\w{64})/.exec(step)?.[1] ?? []);
+  return { state: conclusion.state, status, message, steps: cures.join('\n'), restored };
 }
 
-/** Returns the facts for a live tree in which `/orders` was last written at this time. */
-async function examineTreeOf(writtenAtMs: number): Promise<Facts> {
-  const znodes = new FakeZooKeeper();
-  vi.setSystemTime(writtenAtMs);
-  znodes.put('/orders');
-  vi.useRealTimers();
-  const engine = await createEngine();
-  const session = await openFakeSession(znodes);
-  const live: Partial<LiveTree> = {
-    limitMs: 10_000,
-    signal: new AbortController().signal,
-    queryEngine: (query) => query(engine),
-    withSession: (work) => work(session),
-  };
-  const lostZnodes = await findLostZnodes(FACTS, [], live as LiveTree);
-  await session.close();
-  return { ...FACTS, lostZnodes };
+async function expectNoLoss(): Promise<void> {
+  const { state, message } = await examine();
+  expect(message).toMatch(/^recreating the container would lose data/);
+  expect(state).toBe('healthy');
 }
 
 describe('a znode that is in the live tree and in a replaced log', () => {
+  const LAST_WRITE_MS = startOf(0) + 2000;
+
+  beforeEach(() => world.leaveLog(0, [app.create('/orders', 'first'), app.set('/orders', 'second')]));
+
   it('is named by the doctor if only the log has its last write', async () => {
-    const facts = await examineTreeOf(CREATION_MS);
-    expect(facts.lostZnodes).toEqual(new Map([[OLD_VOLUME, ['/orders']]]));
-    expect(JSON.stringify(diagnose(facts))).toMatch(/missing or outdated: \W*\/orders/);
+    await putAt(LAST_WRITE_MS - 1000, '/orders');
+    const { message, restored } = await examine();
+    expect(message).toMatch(/missing or outdated: \W*\/orders/);
+    expect(restored).toEqual([volumeOf(0)]);
   });
 
   it.each([
     ['has that write too', LAST_WRITE_MS],
     ['has a later write', LAST_WRITE_MS + 1],
   ])('is not lost if the tree %s', async (_, writtenAtMs) => {
-    const { lostZnodes } = await examineTreeOf(writtenAtMs);
-    expect(lostZnodes).toEqual(new Map());
+    await putAt(writtenAtMs, '/orders');
+    await expectNoLoss();
   });
+});
+
+describe('the logs of more than three earlier containers', () => {
+  const GENERATIONS = [0, 1, 2, 3, 4];
+
+  it('are all read', async () => {
+    await world.leaveLog(0, [app.create('/orders')]);
+    for (const generation of GENERATIONS.slice(1)) await world.leaveLog(generation, [app.create('/app')]);
+    await putAt(AFTER_LOSS_MS, '/app');
+    expect(await examine()).toMatchObject({ state: 'degraded', status: 'fail', restored: [volumeOf(0)] });
+  });
+
+  describe('that all have lost znodes', () => {
+    beforeEach(async () => {
+      for (const generation of GENERATIONS) await world.leaveLog(generation, [app.create(`/app-${generation}`)]);
+    });
+
+    it('get restores for the oldest three, and the rest is counted', async () => {
+      const { message, restored } = await examine();
+      expect(restored).toEqual([volumeOf(0), volumeOf(1), volumeOf(2)]);
+      expect(message).toContain('/app-4');
+      expect(message).toContain('and on 2 more volumes');
+    });
+
+    it('get no new volume before the last restore, because that would end the search', async () => {
+      const { steps } = await examine();
+      expect(steps).toMatch(/run the doctor again/);
+      expect(steps).not.toContain('Stop the container');
+    });
+
+    it('get the remaining restores after the first three', async () => {
+      for (const generation of [0, 1, 2]) await putAt(AFTER_LOSS_MS, `/app-${generation}`);
+      const { steps, restored } = await examine();
+      expect(restored).toEqual([volumeOf(3), volumeOf(4)]);
+      expect(steps).toContain('Stop the container');
+    });
+
+    it('fail the check if they cannot be read in time', async () => {
+      const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(AbortSignal.abort());
+      onTestFinished(() => timeout.mockRestore());
+      const { status, message, steps, restored } = await examine();
+      expect(status).toBe('fail');
+      expect(message).toContain(UNCHECKED);
+      expect(restored).toEqual([volumeOf(0), volumeOf(1), volumeOf(2)]);
+      expect(steps).toContain('--timeout');
+    });
+  });
+
+  it('get a restore although the oldest three are damaged', async () => {
+    for (const generation of [0, 1, 2]) {
+      const log = formatLogOf(generation, [app.create('/damaged'), app.create('/behind')]);
+      await world.leaveLog(generation, flipped(log, 8 * log.indexOf('/damaged')));
+    }
+    await world.leaveLog(3, [app.create('/orders')]);
+    const { message, restored } = await examine();
+    expect(restored).toEqual([volumeOf(3)]);
+    expect(message).toMatch(/could not read all logs on the unused volumes 0001/);
+  });
+});
+
+describe('the logs of an ensemble', () => {
+  const STEPS = [app.create('/first'), app.create('/temporary'), app.delete('/temporary'), app.create('/last')];
+
+  beforeEach(() => {
+    world.members = 3;
+  });
+
+  it.each([1, 2, 3])('get one restore, from a member that is not behind, if member %i is', async (behind) => {
+    for (const member of [1, 2, 3]) await world.leaveLog(0, member === behind ? STEPS.slice(0, 2) : STEPS, member);
+    const { message, restored } = await examine();
+    expect(message).toContain('missing or outdated: /first, /last.');
+    expect(restored).toHaveLength(1);
+    expect(restored).not.toContain(volumeOf(0, behind));
+  });
+
+  it('are all read although the volumes of some members are gone', async () => {
+    await world.leaveLog(0, [app.create('/first')]);
+    await world.leaveLog(1, [app.create('/second')]);
+    for (const member of [1, 2, 3]) await world.leaveLog(2, [app.create('/third')], member);
+    const { restored } = await examine();
+    expect(restored.map((volume) => world.generations.get(volume))).toEqual([0, 1, 2]);
+  });
+});
+
+describe('a znode in the logs of several containers', () => {
+  it.each([1, CURRENT])('is not lost if container %i has restored and deleted it', async (generation) => {
+    await world.leaveLog(0, [app.create('/orders')]);
+    await world.leaveLog(generation, [app.create('/orders'), app.delete('/orders')]);
+    await expectNoLoss();
+  });
+
+  it('is restored from the last of them', async () => {
+    await world.leaveLog(0, [app.create('/orders')]);
+    await world.leaveLog(1, [app.create('/orders')]);
+    expect((await examine()).restored).toEqual([volumeOf(1)]);
+  });
+
+  it('is restored from the first of them if a client needs its id', async () => {
+    world.clues = [{ path: /^\/id$/, value: 'old' } as DataClue];
+    await world.leaveLog(0, [app.create('/id', '"old"')]);
+    await world.leaveLog(1, [app.create('/id', '"new"')]);
+    await putAt(AFTER_LOSS_MS, '/id', { data: '"newest"' });
+    expect((await examine()).restored).toEqual([volumeOf(0)]);
+  });
+
+  it('is not lost if it was ephemeral', async () => {
+    await world.leaveLog(0, [app.create('/owner', '', true)]);
+    await world.leaveLog(1, [app.set('/owner', 'changed')]);
+    await expectNoLoss();
+  });
+
+  it('is lost if it was ephemeral only at first', async () => {
+    await world.leaveLog(0, [app.create('/owner', '', true)]);
+    await world.leaveLog(1, [app.create('/owner')]);
+    expect((await examine()).restored).toEqual([volumeOf(1)]);
+  });
+});
+
+it('a lost write of the data that a znode already has gets no restore, which would change nothing', async () => {
+  await putAt(BEFORE_LOSS_MS, '/orders', { data: 'same' });
+  await world.leaveLog(0, [app.set('/orders', 'same')]);
+  await expectNoLoss();
+});
+
+describe('a lost delete', () => {
+  it('is a warning without a restore if the znode is older', async () => {
+    await putAt(BEFORE_LOSS_MS, '/orders');
+    await world.leaveLog(0, [app.delete('/orders')]);
+    const { message, steps, ...result } = await examine();
+    expect(result).toEqual({ state: 'degraded', status: 'warn', restored: [] });
+    expect(message).toContain('deleted znodes exist again: /orders');
+    expect(steps).toContain(`--from-volume ${volumeOf(0)}`);
+  });
+
+  it('is reported beside the lost writes of another volume, and only that gets a restore', async () => {
+    await putAt(BEFORE_LOSS_MS, '/orders');
+    await world.leaveLog(0, [app.delete('/orders')]);
+    await world.leaveLog(1, [app.create('/app')]);
+    const { status, message, restored } = await examine();
+    expect(status).toBe('fail');
+    expect(message).toContain('deleted znodes exist again: /orders');
+    expect(restored).toEqual([volumeOf(1)]);
+  });
+
+  it('is reported although the restore of an older volume has changed the znode', async () => {
+    await putAt(BEFORE_LOSS_MS, '/orders');
+    await world.leaveLog(0, [app.set('/orders', 'changed')]);
+    await world.leaveLog(1, [app.delete('/orders')]);
+    await world.leaveLog(CURRENT, [app.set('/orders', 'changed')]);
+    await putAt(AFTER_LOSS_MS, '/orders', { data: 'changed' });
+    expect(await examine()).toMatchObject({ state: 'degraded', status: 'warn', restored: [] });
+  });
+
+  it('is not reported if the znode is gone', async () => {
+    await world.leaveLog(0, [app.delete('/orders')]);
+    await expectNoLoss();
+  });
+
+  it('is not reported if the znode was created later', async () => {
+    await world.leaveLog(0, [app.delete('/orders')]);
+    await putAt(AFTER_LOSS_MS, '/orders');
+    await expectNoLoss();
+  });
+
+  it('is not reported if the znode was created again, and a restore has changed the older one', async () => {
+    await putAt(BEFORE_LOSS_MS, '/orders');
+    await world.leaveLog(0, [app.delete('/orders'), app.create('/orders', 'again')]);
+    await putAt(AFTER_LOSS_MS, '/orders', { data: 'again' });
+    await expectNoLoss();
+  });
+
+  it('is not reported if the server removes that znode itself', async () => {
+    await putAt(BEFORE_LOSS_MS, '/owner', { mode: 'ephemeral' });
+    await world.leaveLog(0, [app.delete('/owner')]);
+    await expectNoLoss();
+  });
+});
+
+describe('a lost change of an ACL', () => {
+  const READ_ONLY = parseAcl('world:anyone:r');
+  const WITH_ADMIN = parseAcl('world:anyone:r,digest:admin:x1nq8J5GOJVPY6zgzhtTtA9izLc=:cdrwa');
+  const OTHER = parseAcl('world:anyone:ra');
+  const setLiveAcl = (acl: readonly AclEntry[]): unknown =>
+    world.znodes.tree.setAcl('/orders', acl, undefined, { sessionId: '0x0', identities: [], isSuper: true });
+
+  it('is a warning without a restore if the aversion is below the logged one', async () => {
+    await putAt(BEFORE_LOSS_MS, '/orders');
+    await world.leaveLog(0, [app.setAcl('/orders', READ_ONLY)]);
+    const { state, status, message, restored } = await examine();
+    expect({ state, status, restored }).toEqual({ state: 'degraded', status: 'warn', restored: [] });
+    expect(message).toContain('outdated ACL: /orders');
+  });
+
+  it('is not reported if the aversion has reached the logged one', async () => {
+    await putAt(BEFORE_LOSS_MS, '/orders');
+    setLiveAcl(OTHER);
+    await world.leaveLog(0, [app.setAcl('/orders', READ_ONLY)]);
+    await expectNoLoss();
+  });
+
+  it('is not reported if the ACL was changed since, in fewer steps', async () => {
+    await putAt(BEFORE_LOSS_MS, '/orders');
+    await world.leaveLog(0, [app.setAcl('/orders', READ_ONLY, 3)]);
+    await world.leaveLog(CURRENT, [app.setAcl('/orders', OTHER)]);
+    setLiveAcl(OTHER);
+    await expectNoLoss();
+  });
+
+  it.each([
+    ['that ACL', READ_ONLY],
+    ['that ACL, whose digest the server masks', WITH_ADMIN],
+  ])('is not reported if a restore has created the znode with %s', async (_, acl) => {
+    await world.leaveLog(0, [app.create('/orders'), app.setAcl('/orders', acl)]);
+    await putAt(AFTER_LOSS_MS, '/orders', { acl });
+    await expectNoLoss();
+  });
+
+  it('is not reported for a later znode at the same path', async () => {
+    await world.leaveLog(0, [app.setAcl('/orders', READ_ONLY), app.delete('/orders'), app.create('/orders')]);
+    await putAt(AFTER_LOSS_MS, '/orders');
+    await expectNoLoss();
+  });
+});
+
+describe('a znode that its ACL hides', () => {
+  beforeEach(async () => {
+    world.znodes.tree.hidesStats = true;
+    await putAt(BEFORE_LOSS_MS, '/secret', { acl: parseAcl('ip:192.0.2.1:r') });
+  });
+
+  it('is named in a warning if a lost log has changed it', async () => {
+    await world.leaveLog(0, [app.set('/secret', 'changed')]);
+    const { state, status, message, steps } = await examine();
+    expect({ state, status }).toEqual({ state: 'degraded', status: 'warn' });
+    expect(message).toMatch(/could not check .*\/secret/);
+    expect(steps).toContain('--auth-file');
+  });
+
+  it('counts as present if a lost log has only created it', async () => {
+    await world.leaveLog(0, [app.create('/secret')]);
+    await expectNoLoss();
+  });
+
+  it('is named in a warning if a client needs its id', async () => {
+    world.clues = [{ path: /^\/secret$/, value: 'old' } as DataClue];
+    await world.leaveLog(0, [app.create('/secret', '"old"')]);
+    expect((await examine()).message).toMatch(/could not check .*\/secret/);
+  });
+
+  it('counts as present after a restore', async () => {
+    await world.leaveLog(0, [app.set('/secret', 'changed')]);
+    await world.leaveLog(CURRENT, [app.set('/secret', 'changed')]);
+    await expectNoLoss();
+  });
+});
+
+it('a volume whose logs are no longer listed fails the check', async () => {
+  await world.leaveLog(0, [app.create('/orders')]);
+  world.afterSearch = () => world.generations.clear();
+  const { status, message } = await examine();
+  expect(status).toBe('fail');
+  expect(message).toContain(UNCHECKED);
 });

@@ -1,0 +1,138 @@
+/** Reports what the servers have lost, because their new containers have started without the transaction logs. Pure. */
+import { formatCount, formatList, pluralize } from '../../../runtime/text/plural.js';
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import type { Facts, LostChange, LostZnodes } from '../facts.js';
+import { fail, ranked, warn, type Finding } from '../finding.js';
+import { labelOf } from '../members.js';
+import { findLostLogs, type LostLogs } from '../replaced-logs.js';
+import type { ServerFacts } from '../server-facts.js';
+import { findDataStorage } from '../storage.js';
+import { suggestNamedVolume, suggestRecovery } from './restore-logs.js';
+import { formatPaths, formatVolume } from './storage.js';
+
+/** More steps would not fit into the conclusion. This limits only what is printed, and never what is read. */
+const MAX_PRINTED_VOLUMES = 3;
+const UNCHECKED = 'and zkd could not check which writes are missing';
+const EFFECTS: Readonly<Record<LostChange['kind'], string>> = {
+  write: 'these znodes are missing or outdated',
+  delete: 'these deleted znodes exist again',
+  acl: 'these znodes have an outdated ACL',
+  hidden: 'zkd could not check the changes of these znodes, which their ACLs hide',
+};
+
+interface Loss {
+  readonly status: 'fail' | 'warn';
+  /** Continues the sentence that says which volume was replaced. */
+  readonly description: string;
+  readonly steps: readonly Suggestion[];
+  /** Whether some losses have no step yet, so that the user has to run the doctor again. */
+  readonly hasMoreSteps: boolean;
+}
+
+/** Reports that a server has started without its transaction logs, unless the live tree has all of their changes. */
+export function reportReplacedLogs(server: ServerFacts, facts: Facts): Finding | undefined {
+  const lost = findLostLogs(facts);
+  const storage = findDataStorage(server);
+  if (!lost?.affected.includes(server) || !storage) return undefined;
+  const loss = facts.lostZnodes ? describeComparedLogs(lost, facts.lostZnodes) : describeUncomparedLogs(lost);
+  if (!loss) return undefined;
+  const message = `${storage.logs.mountPoint} was replaced by a new anonymous volume, ${loss.description}`;
+  // Once the logs are on a named volume, the doctor no longer looks for the old ones.
+  const lastStep = loss.hasMoreSteps
+    ? advice`Do not recreate the container yet, and run the doctor again for the remaining steps: ${cmd`zkd doctor`}`
+    : suggestNamedVolume(server, lost.affected.length > 1 ? 'NAME' : labelOf(server));
+  if (loss.status === 'warn') return ranked(warn(message, ...loss.steps, lastStep), { rank: 'data', movesData: true });
+  return ranked(fail(message, ...loss.steps, lastStep), { explains: ['copies', 'lost-data'], movesData: true });
+}
+
+function describeComparedLogs(lost: LostLogs, { changes, unreadVolumes }: LostZnodes): Loss | undefined {
+  if (changes.some(({ kind }) => kind === 'write')) return describeLostWrites(lost, { changes, unreadVolumes });
+  if (unreadVolumes.length > 0) return describeUnreadLogs(lost, { changes, unreadVolumes });
+  if (changes.length === 0) return undefined;
+  const volumes = listVolumesOf(changes, lost);
+  return {
+    status: 'warn',
+    description: `so ${describeChanges(changes)}. ${describeLocation(volumes)}`,
+    steps: suggestRepeating(changes, lost),
+    hasMoreSteps: volumes.length > MAX_PRINTED_VOLUMES,
+  };
+}
+
+function describeLostWrites(lost: LostLogs, { changes, unreadVolumes }: LostZnodes): Loss {
+  const writes = changes.filter(({ kind }) => kind === 'write');
+  const restored = listVolumesOf(writes, lost);
+  const volumes = listVolumesOf(changes, lost);
+  const unread = unreadVolumes.length > 0 ? `. zkd could not read all logs on ${formatVolumes(unreadVolumes)}` : '';
+  return {
+    status: 'fail',
+    description: `so ${describeChanges(changes)}. ${describeLocation(volumes)}${unread}`,
+    steps: suggestRecovery({ ...lost, volumes: selectPrinted(restored) }, true),
+    // A restore deletes no znode, and can bring back one that was deleted by hand. So the other steps come later.
+    hasMoreSteps: restored.length > MAX_PRINTED_VOLUMES || writes.length < changes.length || unread !== '',
+  };
+}
+
+function describeUnreadLogs(lost: LostLogs, { changes, unreadVolumes }: LostZnodes): Loss {
+  const known = changes.length > 0 ? `. In addition, ${describeChanges(changes)}` : '';
+  const previews = suggestRecovery({ ...lost, volumes: selectPrinted(unreadVolumes) }, false);
+  return {
+    status: 'fail',
+    description: `${UNCHECKED}. ${describeLocation(unreadVolumes)}${known}`,
+    steps: [...previews, ...suggestRepeating(changes, lost)],
+    hasMoreSteps: false,
+  };
+}
+
+function describeUncomparedLogs(lost: LostLogs): Loss {
+  // Each member has left a volume, and one preview for each time that the containers were recreated is enough.
+  const volumes = lost.volumes.filter((_, index) => (lost.volumes.length - 1 - index) % lost.affected.length === 0);
+  const previews = suggestRecovery({ ...lost, volumes: selectPrinted(volumes) }, false);
+  const retry = advice`To give zkd more time to read the logs: ${cmd`zkd doctor --timeout 5m`}`;
+  return {
+    status: 'fail',
+    description: `${UNCHECKED}. ${describeLocation(volumes)}`,
+    steps: [...previews, retry],
+    hasMoreSteps: false,
+  };
+}
+
+/** Suggests how to repeat lost deletes and changes of ACLs. */
+function suggestRepeating(changes: readonly LostChange[], lost: LostLogs): Suggestion[] {
+  const certain = changes.filter(({ kind }) => kind !== 'hidden');
+  const histories = selectPrinted(listVolumesOf(certain, lost)).map(
+    (volume) => cmd`zkd znode history / --recursive --data --from-volume ${volume}`,
+  );
+  const steps = histories.map((history, index) =>
+    index === 0
+      ? advice`Do not prune volumes. If these changes are your own, repeat them with "zkd znode rm" or "zkd znode acl set". To see them: ${history}`
+      : advice`Do the same with the logs of the next container: ${history}`,
+  );
+  if (certain.length === changes.length) return steps;
+  return [...steps, 'Run the doctor again, and pass credentials with --auth-file'];
+}
+
+/** Returns the volumes that have these changes, the oldest first. */
+function listVolumesOf(changes: readonly LostChange[], { volumes }: LostLogs): string[] {
+  const affected = new Set(changes.map(({ volume }) => volume));
+  return volumes.filter((volume) => affected.has(volume));
+}
+
+const selectPrinted = (volumes: readonly string[]): string[] => volumes.slice(0, MAX_PRINTED_VOLUMES);
+
+function describeChanges(changes: readonly LostChange[]): string {
+  const effects = Object.entries(EFFECTS).flatMap(([kind, effect]) => {
+    const paths = changes.filter((change) => change.kind === kind).map(({ path }) => path);
+    return paths.length > 0 ? `${effect}: ${formatPaths(paths)}` : [];
+  });
+  return effects.join(', and ');
+}
+
+const describeLocation = (volumes: readonly string[]): string =>
+  `The old transaction logs are on ${formatVolumes(volumes)}`;
+
+function formatVolumes(volumes: readonly string[]): string {
+  const printed = selectPrinted(volumes).map(formatVolume);
+  const names = `the unused ${pluralize(printed.length, 'volume')} ${formatList(printed)}`;
+  const restCount = volumes.length - printed.length;
+  return restCount > 0 ? `${names}, and on ${formatCount(restCount, 'more volume')}` : names;
+}

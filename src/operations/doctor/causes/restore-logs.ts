@@ -1,0 +1,59 @@
+/** Suggests how to restore the writes of replaced transaction logs, and how to keep the logs from then on. Pure. */
+import { posix } from 'node:path';
+import { manualPage } from '../../../runtime/manual.js';
+import { advice, cmd, joinSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { VERSION_FOLDER } from '../../../zookeeper/files/index.js';
+import { labelOf } from '../members.js';
+import { findSupersededSnapshot, type LostLogs } from '../replaced-logs.js';
+import type { ServerFacts } from '../server-facts.js';
+import { findDataStorage } from '../storage.js';
+import { suggestNewVolume } from './storage.js';
+
+interface SnapshotSource {
+  /** The commands that must run before a restore can use the flags. */
+  readonly preparations: readonly Suggestion[];
+  readonly flags: readonly string[];
+}
+
+/** Returns where a restore finds the snapshot that the old logs continue. */
+function locateSnapshot(server: ServerFacts, affected: readonly ServerFacts[]): SnapshotSource {
+  const { volume, folder = '' } = findDataStorage(server)?.data ?? {};
+  const snapshot = findSupersededSnapshot(server, affected);
+  if (snapshot === undefined) return { preparations: [], flags: volume === undefined ? [] : ['--from-volume', volume] };
+  const container = labelOf(server);
+  const original = `${container}:${posix.join(folder, VERSION_FOLDER, snapshot)}`;
+  const copy = `${container}-${snapshot}`;
+  const keepOutOfGit = cmd`sh -c ${'echo "*" >"$0"'} ${copy}/.gitignore`;
+  return {
+    preparations: [cmd`mkdir -p -m 700 ${copy}`, keepOutOfGit, cmd`docker cp ${original} ${copy}`],
+    flags: ['--from-dir', copy],
+  };
+}
+
+/** Suggests one restore for each volume. Without a comparison with the live tree, it suggests only the previews. */
+export function suggestRecovery({ first: server, affected, volumes }: LostLogs, isCompared: boolean): Suggestion[] {
+  const { preparations, flags } = locateSnapshot(server, affected);
+  const preview = isCompared ? [] : ['--dry-run'];
+  const [first, ...later] = volumes.map(
+    (volume) => cmd`zkd znode restore / ${flags} --from-volume ${volume} ${preview}`,
+  );
+  if (first === undefined) return [];
+  const commands = joinSuggestions([...preparations, first], ' && ');
+  // Nothing but its age relates an unused volume to this server.
+  const action = isCompared
+    ? 'Bring the znodes back, and confirm only if the preview shows your own. It also reverts newer writes to them'
+    : `See which znodes differ, and follow "Restore lost transaction logs" in ${manualPage('backup.md')} if yours are missing`;
+  return [
+    advice`Do not prune volumes. ${action}: ${commands}`,
+    ...later.map((restore) => advice`Do the same with the logs of the next container: ${restore}`),
+  ];
+}
+
+/** Suggests moving the logs to a named volume. With a placeholder as `name`, all members share the step. */
+export function suggestNamedVolume(server: ServerFacts, name: string): Suggestion {
+  const mountPoint = findDataStorage(server)?.logs.mountPoint ?? '';
+  const source = { mount: ['--volumes-from', `${name}:ro`], path: mountPoint };
+  // A named volume with the old logs may have the usual name, and the copy would overwrite them.
+  const suffix = server.orphanedLogs?.some((volume) => volume.endsWith('-datalog')) ? 'new-logs' : 'datalog';
+  return suggestNewVolume(server, { name, source, volume: `${name}-${suffix}`, mountPoint });
+}

@@ -1,0 +1,133 @@
+/** Servers that have kept their snapshots in new containers, with the logs of the earlier ones on unused volumes. */
+import { vi } from 'vitest';
+import type { Engine } from '../../../src/engine/index.js';
+import { examineVolumes } from '../../../src/operations/doctor/examine/examine-volumes.js';
+import { createReport, type Report, type ServerFacts } from '../../../src/operations/doctor/index.js';
+import type { LiveTree } from '../../../src/operations/doctor/project/live-tree.js';
+import { findLostZnodes } from '../../../src/operations/doctor/project/lost-znodes.js';
+import { mapAdvice } from '../../../src/operations/doctor/report.js';
+import type { DataClue } from '../../../src/servers/client-log/index.js';
+import { formatLog } from '../../../src/zookeeper/files/transaction-log.js';
+import { FakeEngine, type FakeContainer } from '../../fakes/fake-engine.js';
+import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
+import { RESERVE_BYTES, START_MS, type Step } from '../data-files.js';
+import { factsWith, HEALTHY, inside, RUNTIME, status } from '../doctor-facts.js';
+
+const IMAGE = 'zookeeper';
+const OWNER = { uid: 1000, gid: 1000 };
+const CONTAINER_LIFE_MS = 60_000;
+/** The number of the containers that are running. The first containers have the number 0. */
+export const CURRENT = 100;
+export const CURRENT_VOLUME = 'current-logs';
+
+/** Returns when the containers with this number have started. Their transactions follow at intervals of a second. */
+export const startOf = (generation: number): number => START_MS + generation * CONTAINER_LIFE_MS;
+
+/** Returns the name of an anonymous volume. */
+export const volumeOf = (generation: number, member = 1): string =>
+  `${String(generation).padStart(3, '0')}${member}`.padEnd(64, 'a');
+
+/** Returns the log of a container. Each has started from the same snapshot, so their zxids repeat. */
+export function formatLogOf(generation: number, steps: readonly Step[]): Buffer {
+  const transactions = steps.map((step, index) => ({
+    ...step,
+    zxid: BigInt(index + 1),
+    timeMs: startOf(generation) + 1000 * (index + 1),
+  }));
+  return Buffer.concat([formatLog(transactions), Buffer.alloc(RESERVE_BYTES)]);
+}
+
+/** Runs `work` with the clock at this time. */
+export async function runAt(timeMs: number, work: () => unknown): Promise<void> {
+  vi.setSystemTime(timeMs);
+  try {
+    await work();
+  } finally {
+    vi.useRealTimers();
+  }
+}
+
+export class ReplacedLogsWorld {
+  readonly engine = new FakeEngine();
+  readonly znodes = new FakeZooKeeper();
+  /** The generation of each volume that has a log. */
+  readonly generations = new Map<string, number>();
+  members = 1;
+  clues: readonly DataClue[] = [];
+  /** Is called when the search has ended, before the logs are read. */
+  afterSearch: () => unknown = () => undefined;
+
+  constructor() {
+    this.engine.addImage(IMAGE);
+    this.engine.onExec = (container) => this.listFolders(container);
+  }
+
+  /** Returns the output of the script that lists the data folders of the mounted volumes. */
+  listFolders({ spec }: FakeContainer): { stdout: Buffer } {
+    const lines = (spec.mounts ?? []).flatMap(({ volume = '', target }) => {
+      if (volume === 'snapshots') return describeFolder(target, 'snapshot.0', 0);
+      const generation = this.generations.get(volume);
+      return generation === undefined ? [] : describeFolder(target, 'log.1', generation);
+    });
+    return { stdout: Buffer.from(lines.join('\n')) };
+  }
+
+  /** Leaves the log of one member on its volume. */
+  async leaveLog(generation: number, content: readonly Step[] | Buffer, member = 1): Promise<void> {
+    const volume = generation === CURRENT ? CURRENT_VOLUME : volumeOf(generation, member);
+    await runAt(startOf(generation), () => this.engine.createVolume(volume));
+    const mounts = [{ volume, target: '/datalog' }];
+    const container = await this.engine.createContainer({ name: 'earlier', image: IMAGE, mounts });
+    const log = Buffer.isBuffer(content) ? content : formatLogOf(generation, content);
+    await this.engine.writeFiles(container, [
+      { path: '/datalog/version-2', mode: 0o755, ...OWNER },
+      { path: '/datalog/version-2/log.1', mode: 0o644, content: log, ...OWNER },
+    ]);
+    await this.engine.removeContainer(container);
+    this.generations.set(volume, generation);
+  }
+
+  /** Searches the volumes, compares their logs with the live tree, and returns the doctor's report. */
+  async askDoctor(): Promise<Report<string>> {
+    const ids = Array.from({ length: this.members }, (_, index) => index + 1);
+    const running = await Promise.all(ids.map((id) => this.#createServer(id)));
+    const queryEngine = <T>(query: (engine: Engine) => Promise<T>): Promise<T> => query(this.engine);
+    const servers = await examineVolumes(running, (host) => ({ host, port: 2181 }), { queryEngine });
+    await this.afterSearch();
+    const facts = factsWith({}, { servers, voters: this.members });
+    const session = await openFakeSession(this.znodes);
+    const live: Partial<LiveTree> = {
+      limitMs: 10_000,
+      signal: new AbortController().signal,
+      queryEngine,
+      withSession: (work) => work(session),
+    };
+    const lostZnodes = await findLostZnodes(facts, this.clues, live as LiveTree);
+    await session.close();
+    return mapAdvice(createReport({ ...facts, lostZnodes }), (fixes) => fixes.map(String));
+  }
+
+  async #createServer(id: number): Promise<ServerFacts> {
+    const name = `zoo${id}`;
+    const volumes = { '/data': 'snapshots', '/datalog': CURRENT_VOLUME };
+    const mounts = Object.entries(volumes).map(([target, volume]) => ({ volume, target }));
+    if (!(await this.engine.findContainer(name))) await this.engine.createContainer({ name, image: IMAGE, mounts });
+    const times = { createdAtMs: startOf(CURRENT), startedAtMs: 0, finishedAtMs: 0 };
+    const container = { image: IMAGE, ...times, isRestarting: false, healthCheckOutput: '', volumes };
+    const folderTimes = { 'changed /data': startOf(0) / 1000, 'changed /datalog': startOf(CURRENT) / 1000 };
+    const role = id === 1 ? 'leader' : 'follower';
+    return {
+      ...HEALTHY,
+      name,
+      ...status({ mode: this.members === 1 ? 'standalone' : role }),
+      ...inside({ dataLogDir: '/datalog', ...folderTimes }),
+      disks: HEALTHY.disks?.map((disk) => ({ ...disk, mountPoint: '/datalog' })),
+      runtime: { ...RUNTIME, name, anonymousVolumes: ['/datalog'], container },
+    };
+  }
+}
+
+function describeFolder(folder: string, file: string, generation: number): string[] {
+  const seconds = startOf(generation) / 1000;
+  return [`${seconds} ${folder}`, `${seconds} ${folder}/version-2`, `${seconds + 30} ${folder}/version-2/${file}`];
+}
