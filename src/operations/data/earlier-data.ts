@@ -53,7 +53,9 @@ export async function searchEarlierData<Visitor extends DataVisitor>(
   const [containers, allVolumes] = await Promise.all([listUserContainers(engine), engine.listVolumes({})]);
   const own = containers.filter(({ name }) => request.containers.includes(name));
   const earlier = allVolumes.filter(({ createdAt }) => !(Date.parse(createdAt) > request.beforeMs + ROUNDING_MS));
-  const unused = selectUnusedVolumes(earlier, containers, own).filter((name) => !request.excluded.includes(name));
+  const unused = selectUnusedVolumes(earlier, containers, own)
+    .map(({ name }) => name)
+    .filter((name) => !request.excluded.includes(name));
   if (!own[0] || unused.length === 0) return { found: [], isCutShort: false };
   const volumes = unused.slice(0, VOLUMES_PER_CANDIDATE * request.maxCandidates);
   const search = await withOpenVolumes(engine, { ...request, server: own[0], volumes }, (folders, signal) => {

@@ -83,14 +83,27 @@ export interface LostLogs {
   readonly affected: readonly ServerFacts[];
   /** The volumes with the old logs of all members, the oldest first. */
   readonly volumes: readonly string[];
+  /** Whether the search for those volumes has failed or ended early, so that there may be others. */
+  readonly isCutShort: boolean;
 }
 
 /** One member at a time gets the data from the others, so writes are lost only if a quorum has lost its logs. */
 export function findLostLogs({ servers, voters }: Facts): LostLogs | undefined {
-  const affected = servers.filter(({ orphanedLogs }) => orphanedLogs !== undefined);
+  const unsearched = findReplacements(servers)
+    .filter(mayHaveUnlistedLogs)
+    .map(({ server }) => server);
+  const affected = servers.filter((server) => server.orphanedLogs !== undefined || unsearched.includes(server));
   const [first] = affected;
-  if (!first?.orphanedLogs || affected.length < quorumOf(voters)) return undefined;
-  return { first, affected, volumes: first.orphanedLogs.toReversed() };
+  if (!first || affected.length < quorumOf(voters)) return undefined;
+  return { first, affected, volumes: first.orphanedLogs?.toReversed() ?? [], isCutShort: unsearched.length > 0 };
+}
+
+function mayHaveUnlistedLogs(replacement: Replacement): boolean {
+  const { foundData, orphanedLogs } = replacement.server;
+  if (!foundData) return true;
+  // Logs that were found, but are not orphaned, show that the members have passed their data on.
+  const hasSynced = orphanedLogs === undefined && selectPredecessors(foundData, replacement).length > 0;
+  return foundData.isCutShort && !hasSynced;
 }
 
 /** Returns the zxid of the snapshot that the old logs continue, or 0 if that is unknown. */

@@ -51,7 +51,7 @@ export const mountPathOf = (index: number): string => `${MOUNT_ROOT}/${index}`;
 
 /**
  * Calls `work` while the container runs. It gets each folder with its mount, the last written first, or undefined if
- * they were not listed in time. `image` must have a shell.
+ * the listing has failed or taken too long. `image` must have a shell.
  */
 export function withDataFolders<Source extends MountSource, Result>(
   engine: Engine,
@@ -77,7 +77,8 @@ export function withDataFolders<Source extends MountSource, Result>(
     await engine.startContainer(container);
     const listing = engine.exec(container, { command: ['sh', '-c', LIST_SCRIPT, 'sh', MOUNT_ROOT] });
     const result = await waitAtMost(LIST_TIMEOUT_MS, listing);
-    return work(result && parseFolders(result.stdout.toString(), sources), container);
+    const folders = result?.exitCode === 0 ? parseFolders(result.stdout.toString(), sources) : undefined;
+    return work(folders, container);
   });
 }
 
@@ -94,8 +95,13 @@ function parseFolders<Source extends MountSource>(
     const files = paths.filter((file) => file.startsWith(`${path}/`));
     return { ...source, ...describeFolder(posix.dirname(path), files, numbers) };
   });
+  return folders.sort(compareLastWrites);
+}
+
+/** Sorts the folder that was written last first. */
+export function compareLastWrites(a: MountSource & FolderContent, b: MountSource & FolderContent): number {
   // The members of an ensemble write in the same second, and the engine lists its volumes in any order.
-  return folders.sort((a, b) => b.writtenAtMs - a.writtenAtMs || compare(a.volume ?? '', b.volume ?? ''));
+  return b.writtenAtMs - a.writtenAtMs || compare(a.volume ?? '', b.volume ?? '');
 }
 
 function describeFolder(folder: string, files: readonly string[], numbers: ReadonlyMap<string, number>): FolderContent {

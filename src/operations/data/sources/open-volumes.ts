@@ -19,7 +19,7 @@ export interface VolumeReading {
 
 /**
  * Calls `work` with the folders, the last written first, and with a signal for the time limit. The list is empty if no
- * folder has logs. Returns undefined if they were not listed in time. `server` provides the image.
+ * folder has logs. Returns undefined if they could not be listed. `server` provides the image.
  */
 export async function withOpenVolumes<Result>(
   engine: Engine,

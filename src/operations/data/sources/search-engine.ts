@@ -9,10 +9,17 @@ import {
   type Engine,
   type VolumeSummary,
 } from '../../../engine/index.js';
+import type { ServerImage } from '../../../engine/images/index.js';
 import { compare } from '../../../runtime/compare.js';
 import { findStoppedContainers, isAnonymousVolume } from '../../../servers/access/index.js';
 import type { Address } from '../../../zookeeper/index.js';
-import { withDataFolders, type FolderContent, type MountSource } from './list-data-folders.js';
+import {
+  compareLastWrites,
+  ROUNDING_MS,
+  withDataFolders,
+  type FolderContent,
+  type MountSource,
+} from './list-data-folders.js';
 
 export interface SearchedServer {
   readonly address: Address;
@@ -51,13 +58,24 @@ export interface FoundData {
   readonly mounted: readonly MountedFolder[];
   readonly unused: readonly UnusedFolder[];
   readonly rivals: readonly Rival[];
+  /** Whether an error or the time limit has left out volumes that the containers before these may have used. */
+  readonly isCutShort: boolean;
 }
 
 interface Source extends MountSource {
   readonly owner?: { readonly container: string; readonly mountPoint: string; readonly isExclusive: boolean };
 }
 
-const MAX_SEARCHED_VOLUMES = 50;
+interface Listing {
+  readonly folders: readonly (Source & FolderContent)[];
+  readonly isCutShort: boolean;
+}
+
+const VOLUMES_PER_CONTAINER = 50;
+/** After this time, no additional temporary container is started. */
+const SEARCH_LIMIT_MS = 30_000;
+/** A volume is created with its container, which may start much later. */
+const MAX_START_DELAY_MS = 24 * 3_600_000;
 
 /** Leaves out temporary containers, because another zkd may be reading the same volumes. */
 export const listUserContainers = async (engine: Engine): Promise<ContainerSummary[]> =>
@@ -73,11 +91,10 @@ export async function searchEngine(engine: Engine, servers: readonly SearchedSer
   const searched = [...own, ...new Set(others)];
   if (!searched[0]) return [];
   const mounts = await Promise.all(searched.map((container) => listMounts(engine, container, containers)));
-  const volumes = selectUnusedVolumes(await engine.listVolumes({}), containers, own).slice(0, MAX_SEARCHED_VOLUMES);
-  const sources: Source[] = [...mounts.flat(), ...volumes.map((volume) => ({ volume }))];
+  const volumes = selectUnusedVolumes(await engine.listVolumes({}), containers, own);
   // A listing shows only the id of an image that has lost its name.
   const image = imageOf((await engine.findContainer(searched[0].id)) ?? searched[0]);
-  const folders = await withDataFolders(engine, image, sources, async (listed) => listed ?? []);
+  const { folders, isCutShort } = await listFolders(engine, image, mounts.flat(), volumes);
 
   const unused = folders.flatMap(({ owner, volume, ...content }) => (owner || !volume ? [] : { ...content, volume }));
   const mountedIn = (name: string | undefined): MountedFolder[] =>
@@ -90,7 +107,47 @@ export async function searchEngine(engine: Engine, servers: readonly SearchedSer
     mounted: mountedIn(container),
     unused,
     rivals: (rivals[index] ?? []).filter((rival) => others.includes(rival)).map(toRival),
+    isCutShort,
   }));
+}
+
+/** Lists the mounts, the newest volumes, and all other volumes that are about as old as the mounted data. */
+async function listFolders(
+  engine: Engine,
+  image: ServerImage,
+  mounts: readonly Source[],
+  volumes: readonly VolumeSummary[],
+): Promise<Listing> {
+  const deadlineMs = performance.now() + SEARCH_LIMIT_MS;
+  const list = (sources: readonly Source[]): Promise<Listing['folders'] | undefined> =>
+    withDataFolders(engine, image, sources, async (listed) => listed);
+  const newest = volumes.slice(0, VOLUMES_PER_CONTAINER);
+  const first = await list([...mounts, ...newest.map(toSource)]);
+  if (!first) return { folders: [], isCutShort: true };
+
+  const folders = [...first];
+  const remaining = selectContemporaries(volumes.slice(VOLUMES_PER_CONTAINER), first);
+  while (remaining.length > 0) {
+    const batch = remaining.splice(0, VOLUMES_PER_CONTAINER);
+    const listed = performance.now() < deadlineMs ? await list(batch.map(toSource)) : undefined;
+    if (!listed) return { folders, isCutShort: true };
+    folders.push(...listed);
+    folders.sort(compareLastWrites);
+  }
+  return { folders, isCutShort: false };
+}
+
+const toSource = ({ name }: VolumeSummary): Source => ({ volume: name });
+
+/** Selects the volumes that may have been in use between the first starts on the mounted folders. */
+function selectContemporaries(volumes: readonly VolumeSummary[], folders: Listing['folders']): VolumeSummary[] {
+  const starts = folders.filter(({ owner }) => owner).map(({ startedAtMs }) => startedAtMs);
+  const earliestMs = Math.min(...starts) - MAX_START_DELAY_MS;
+  const latestMs = Math.max(...starts) + ROUNDING_MS;
+  return volumes.filter(({ createdAt }) => {
+    const createdAtMs = Date.parse(createdAt);
+    return Number.isNaN(createdAtMs) || (createdAtMs >= earliestMs && createdAtMs <= latestMs);
+  });
 }
 
 async function listMounts(
@@ -117,7 +174,7 @@ export function selectUnusedVolumes(
   volumes: readonly VolumeSummary[],
   containers: readonly ContainerSummary[],
   own: readonly ContainerSummary[],
-): string[] {
+): VolumeSummary[] {
   const volumesOf = (group: readonly ContainerSummary[]): Set<string> =>
     new Set(group.flatMap((container) => Object.values(container.volumes)));
   const used = volumesOf(containers);
@@ -131,6 +188,5 @@ export function selectUnusedVolumes(
   // Some engines report the last change of a volume as its creation, so this only limits the search.
   return volumes
     .filter((volume) => !used.has(volume.name) && (isAnonymousVolume(volume.name) || isRelated(volume)))
-    .sort((a, b) => compare(b.createdAt, a.createdAt) || compare(a.name, b.name))
-    .map(({ name }) => name);
+    .sort((a, b) => compare(b.createdAt, a.createdAt) || compare(a.name, b.name));
 }

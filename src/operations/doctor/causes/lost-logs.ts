@@ -34,7 +34,7 @@ export function reportReplacedLogs(server: ServerFacts, facts: Facts): Finding |
   const lost = findLostLogs(facts);
   const storage = findDataStorage(server);
   if (!lost?.affected.includes(server) || !storage) return undefined;
-  const loss = facts.lostZnodes ? describeComparedLogs(lost, facts.lostZnodes) : describeUncomparedLogs(lost);
+  const loss = describeLoss(lost, facts.lostZnodes);
   if (!loss) return undefined;
   const message = `${storage.logs.mountPoint} was replaced by a new anonymous volume, ${loss.description}`;
   // Once the logs are on a named volume, the doctor no longer looks for the old ones.
@@ -45,9 +45,12 @@ export function reportReplacedLogs(server: ServerFacts, facts: Facts): Finding |
   return ranked(fail(message, ...loss.steps, lastStep), { explains: ['copies', 'lost-data'], movesData: true });
 }
 
-function describeComparedLogs(lost: LostLogs, { changes, unreadVolumes }: LostZnodes): Loss | undefined {
-  if (changes.some(({ kind }) => kind === 'write')) return describeLostWrites(lost, { changes, unreadVolumes });
-  if (unreadVolumes.length > 0) return describeUnreadLogs(lost, { changes, unreadVolumes });
+function describeLoss(lost: LostLogs, lostZnodes: LostZnodes | undefined): Loss | undefined {
+  if (lost.isCutShort) return describeFailedSearch(lost);
+  if (!lostZnodes) return describeUncomparedLogs(lost);
+  const { changes, unreadVolumes } = lostZnodes;
+  if (changes.some(({ kind }) => kind === 'write')) return describeLostWrites(lost, lostZnodes);
+  if (unreadVolumes.length > 0) return describeUnreadLogs(lost, lostZnodes);
   if (changes.length === 0) return undefined;
   const volumes = listVolumesOf(changes, lost);
   return {
@@ -83,9 +86,26 @@ function describeUnreadLogs(lost: LostLogs, { changes, unreadVolumes }: LostZnod
   };
 }
 
+function describeFailedSearch(lost: LostLogs): Loss {
+  const volumes = selectOnePerRecreation(lost);
+  const location = volumes.length > 0 ? `. Some of them are on ${formatVolumes(volumes)}` : '';
+  const previews = suggestRecovery({ ...lost, volumes: selectPrinted(volumes) }, false);
+  return {
+    status: 'fail',
+    description: `${UNCHECKED}, because the search of the unused volumes for the old transaction logs was cut short${location}`,
+    steps: ['Do not prune volumes. Run the doctor again when the engine is less busy', ...previews],
+    hasMoreSteps: false,
+  };
+}
+
+/** Each member has left a volume, and one preview for each time that the containers were recreated is enough. */
+function selectOnePerRecreation({ volumes, affected }: LostLogs): string[] {
+  const newestFirst = volumes.toReversed();
+  return newestFirst.filter((_, index) => index % affected.length === 0).toReversed();
+}
+
 function describeUncomparedLogs(lost: LostLogs): Loss {
-  // Each member has left a volume, and one preview for each time that the containers were recreated is enough.
-  const volumes = lost.volumes.filter((_, index) => (lost.volumes.length - 1 - index) % lost.affected.length === 0);
+  const volumes = selectOnePerRecreation(lost);
   const previews = suggestRecovery({ ...lost, volumes: selectPrinted(volumes) }, false);
   const retry = advice`To give zkd more time to read the logs: ${cmd`zkd doctor --timeout 5m`}`;
   return {

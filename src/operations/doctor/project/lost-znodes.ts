@@ -14,14 +14,14 @@ import { LoggedZnodes, type LoggedZnode } from './logged-znodes.js';
 
 const CONCURRENT_READS = 500;
 
-/** Returns undefined if no logs were replaced, or if they could not be compared with the live tree in time. */
+/** Returns undefined if no logs were replaced, or if they could not all be found and read in time. */
 export async function findLostZnodes(
   facts: Facts,
   clues: readonly DataClue[],
   live: LiveTree,
 ): Promise<LostZnodes | undefined> {
   const lost = findLostLogs(facts);
-  if (!lost) return undefined;
+  if (!lost || lost.isCutShort) return undefined;
   const currentVolume = findDataStorage(lost.first)?.logs.volume;
   const znodes = new LoggedZnodes(clues, currentVolume);
   const request = {

@@ -323,3 +323,49 @@ it('a volume whose logs are no longer listed fails the check', async () => {
   expect(status).toBe('fail');
   expect(message).toContain(UNCHECKED);
 });
+
+describe('the search for the replaced logs', () => {
+  async function leaveOtherVolumes(count: number, createdAtMs: number): Promise<void> {
+    for (let index = 0; index < count; index += 1) {
+      const name = `${createdAtMs}f${index}`.padEnd(64, 'f');
+      await runAt(createdAtMs, () => world.engine.createVolume(name));
+    }
+  }
+  const countSearches = (): number => world.engine.calls.filter(({ method }) => method === 'startContainer').length;
+
+  it('finds them behind any number of newer volumes', async () => {
+    await world.leaveLog(0, [app.create('/orders')]);
+    await leaveOtherVolumes(120, startOf(1));
+    expect((await examine()).restored).toEqual([volumeOf(0)]);
+  });
+
+  it('mounts no additional volumes that are much older than the snapshots', async () => {
+    await leaveOtherVolumes(120, startOf(0) - 7 * 24 * 3_600_000);
+    await expectNoLoss();
+    expect(countSearches()).toBe(1);
+  });
+
+  it.each([
+    ['the engine fails', () => Promise.reject(new Error('The engine has failed'))],
+    ['the listing is killed', () => ({ exitCode: 137 })],
+  ])('fails the check if %s', async (_, onExec) => {
+    await world.leaveLog(0, [app.create('/orders')]);
+    world.engine.onExec = onExec;
+    const { state, status, message } = await examine();
+    expect({ state, status }).toEqual({ state: 'degraded', status: 'fail' });
+    expect(message).toContain(UNCHECKED);
+  });
+
+  it('fails the check if only some volumes were listed, although their znodes are present', async () => {
+    await world.leaveLog(0, [app.create('/orders')]);
+    await leaveOtherVolumes(60, startOf(1));
+    await world.leaveLog(2, [app.open()]);
+    world.engine.onExec = (container) => {
+      const hasOldest = container.spec.mounts?.some(({ volume }) => volume === volumeOf(0));
+      return hasOldest ? { exitCode: 137 } : world.listFolders(container);
+    };
+    const { status, message } = await examine();
+    expect(status).toBe('fail');
+    expect(message).toContain(UNCHECKED);
+  });
+});
