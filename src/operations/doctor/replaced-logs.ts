@@ -135,10 +135,25 @@ function findNewStart(server: ServerFacts): bigint | undefined {
 /**
  * Returns the name of the snapshot that the old logs continue, if the server has written a newer one since. A restore
  * would start from the newer one, which lacks the lost writes. `affected` are all servers that have lost their logs.
+ * With a `volume`, it also skips the snapshots of the containers between that one and the current one.
  */
-export function findSupersededSnapshot(server: ServerFacts, affected: readonly ServerFacts[]): string | undefined {
+export function findSupersededSnapshot(
+  server: ServerFacts,
+  affected: readonly ServerFacts[],
+  volume?: string,
+): string | undefined {
   const starts = affected.flatMap((member) => findNewStart(member) ?? []);
+  const lastEpoch = findLastEpoch(server, volume) ?? Infinity;
   const snapshots = snapshotsIn(listFileNames(server));
-  const lastOld = snapshots.find((name) => starts.every((start) => zxidIn(name) < start));
-  return lastOld === snapshots[0] ? undefined : lastOld;
+  const old = snapshots.filter((name) => starts.every((start) => zxidIn(name) < start));
+  const continued = old.find((name) => epochOf(zxidIn(name)) <= lastEpoch) ?? old[0];
+  return continued === snapshots[0] ? undefined : continued;
+}
+
+/** Returns the epoch in which the newest log on a volume starts. The members of later containers have higher ones. */
+function findLastEpoch({ foundData }: ServerFacts, volume: string | undefined): number | undefined {
+  if (!foundData || volume === undefined) return undefined;
+  const folders = [...foundData.unused, ...foundData.mounted];
+  const { newestLog } = folders.find((folder) => folder.volume === volume && hasLogs(folder)) ?? {};
+  return newestLog === undefined ? undefined : epochOf(newestLog);
 }

@@ -15,10 +15,10 @@ interface SnapshotSource {
   readonly flags: readonly string[];
 }
 
-/** Returns where a restore finds the snapshot that the old logs continue. */
-function locateSnapshot(server: ServerFacts, affected: readonly ServerFacts[]): SnapshotSource {
+/** Returns where a restore finds the snapshot that the logs on a volume continue. */
+function locateSnapshot({ first: server, affected }: LostLogs, logVolume: string): SnapshotSource {
   const { volume, folder = '' } = findDataStorage(server)?.data ?? {};
-  const snapshot = findSupersededSnapshot(server, affected);
+  const snapshot = findSupersededSnapshot(server, affected, logVolume);
   if (snapshot === undefined) return { preparations: [], flags: volume === undefined ? [] : ['--from-volume', volume] };
   const container = labelOf(server);
   const original = `${container}:${posix.join(folder, VERSION_FOLDER, snapshot)}`;
@@ -30,21 +30,24 @@ function locateSnapshot(server: ServerFacts, affected: readonly ServerFacts[]): 
   };
 }
 
-/** Suggests one restore for each volume. Without a comparison with the live tree, it suggests only the previews. */
-export function suggestRecovery({ first: server, affected, volumes }: LostLogs, isCompared: boolean): Suggestion[] {
-  const { preparations, flags } = locateSnapshot(server, affected);
+/** Returns the commands that restore the writes on one volume. */
+function suggestRestore(lost: LostLogs, volume: string, isCompared: boolean): Suggestion {
+  const { preparations, flags } = locateSnapshot(lost, volume);
   const preview = isCompared ? [] : ['--dry-run'];
-  const [first, ...later] = volumes.map(
-    (volume) => cmd`zkd znode restore / ${flags} --from-volume ${volume} ${preview}`,
-  );
+  const restore = cmd`zkd znode restore / ${flags} --from-volume ${volume} ${preview}`;
+  return joinSuggestions([...preparations, restore], ' && ');
+}
+
+/** Suggests one restore for each volume. Without a comparison with the live tree, it suggests only the previews. */
+export function suggestRecovery(lost: LostLogs, isCompared: boolean): Suggestion[] {
+  const [first, ...later] = lost.volumes.map((volume) => suggestRestore(lost, volume, isCompared));
   if (first === undefined) return [];
-  const commands = joinSuggestions([...preparations, first], ' && ');
   // Nothing but its age relates an unused volume to this server.
   const action = isCompared
     ? 'Bring the znodes back, and confirm only if the preview shows your own. It also reverts newer writes to them'
     : `See which znodes differ, and follow "Restore lost transaction logs" in ${manualPage('backup.md')} if yours are missing`;
   return [
-    advice`Do not prune volumes. ${action}: ${commands}`,
+    advice`Do not prune volumes. ${action}: ${first}`,
     ...later.map((restore) => advice`Do the same with the logs of the next container: ${restore}`),
   ];
 }

@@ -506,6 +506,22 @@ describe('containers that have left their logs on anonymous volumes', () => {
     expect(findSupersededSnapshot(server, [server])).toBe(expected);
   });
 
+  it('get a restore from the snapshot of their own epoch, if later containers have written others', () => {
+    const names = ['snapshot.100000009', 'snapshot.300000000', 'log.400000001'];
+    const folders = new Map([['/data/version-2', new Map(names.map((name) => [name, 1]))]]);
+    const location = { folders, read: () => Readable.from([]) };
+    const inventory = { snapshots: [], logs: [] };
+    const copy = { name: 'zoo', inventory, settings: new Map(), members: new Map(), dataFolders: ['/data'], location };
+    const unused = [
+      { volume: 'new', newestLog: 0x300000001n },
+      { volume: 'old', newestLog: 0x200000001n },
+    ];
+    const foundData = { unused, mounted: [], rivals: [] } as never;
+    const steps = stepsFor({ ...withOrphans('new', 'old'), files: { copy }, foundData }, lostWritesOn('new', 'old'));
+    expect(steps[1]).toMatch(/docker cp .* --from-dir \S+-snapshot\.100000009 --from-volume old$/);
+    expect(steps[2]).toMatch(/ --from-volume snapshots --from-volume new$/);
+  });
+
   it('get a folder for the older snapshot, which git ignores', async () => {
     const listing = new Map(['snapshot.0', 'snapshot.200000000', 'log.200000001'].map((name) => [name, 1]));
     const location = { folders: new Map([['/data/version-2', listing]]), read: () => Readable.from([]) };
