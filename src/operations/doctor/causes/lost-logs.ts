@@ -64,11 +64,10 @@ function describeLoss(lost: LostLogs, lostZnodes: LostZnodes | undefined): Loss 
 function describeLostWrites(lost: LostLogs, { changes, unreadVolumes }: LostZnodes): Loss {
   const writes = changes.filter(({ kind }) => kind === 'write');
   const restored = listVolumesOf(writes, lost);
-  const volumes = listVolumesOf(changes, lost);
   const unread = unreadVolumes.length > 0 ? `. zkd could not read all logs on ${formatVolumes(unreadVolumes)}` : '';
   return {
     status: 'fail',
-    description: `so ${describeChanges(changes)}. ${describeLocation(volumes)}${unread}`,
+    description: `so ${describeChanges(changes)}. ${describeLocation(restored)}${unread}`,
     steps: suggestRecovery({ ...lost, volumes: selectPrinted(restored) }, true),
     // A restore deletes no znode, and can bring back one that was deleted by hand. So the other steps come later.
     hasMoreSteps: restored.length > MAX_PRINTED_VOLUMES || writes.length < changes.length || unread !== '',

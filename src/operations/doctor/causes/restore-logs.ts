@@ -46,9 +46,13 @@ export function suggestRecovery(lost: LostLogs, isCompared: boolean): Suggestion
   const action = isCompared
     ? 'Bring the znodes back, and confirm only if the preview shows your own. It also reverts newer writes to them'
     : `See which znodes differ, and follow "Restore lost transaction logs" in ${manualPage('backup.md')} if yours are missing`;
+  // Each container has started without the writes of the previous one, so its state has older data for them.
+  const warning = isCompared
+    ? '. If that reverts a znode of an earlier restore, repeat the earlier one for only that znode. Now run'
+    : '';
   return [
     advice`Do not prune volumes. ${action}: ${first}`,
-    ...later.map((restore) => advice`Do the same with the logs of the next container: ${restore}`),
+    ...later.map((restore) => advice`Do the same with the logs of the next container${warning}: ${restore}`),
   ];
 }
 

@@ -84,6 +84,10 @@ describe('the logs of more than three earlier containers', () => {
       expect(message).toContain('and on 2 more volumes');
     });
 
+    it('say that a later restore can revert an earlier one', async () => {
+      expect((await examine()).steps).toContain('If that reverts a znode of an earlier restore');
+    });
+
     it('get no new volume before the last restore, because that would end the search', async () => {
       const { steps } = await examine();
       expect(steps).toMatch(/run the doctor again/);
