@@ -67,6 +67,36 @@ it('replaced logs are reported although damage hides their znodes', { timeout: 6
   await expect(user.follow(restore)).rejects.toThrow('log.1 is damaged');
 });
 
+it('a lost delete and a lost ACL are reported until they are repeated', { timeout: 600_000 }, async () => {
+  const name = ensembles.name();
+  const zk = { ...officialService(), volumes: ['data:/data'] };
+  const user = await ComposeUser.start(name, { services: { zk }, volumes: { data: {} } });
+  await user.zkd(`znode create /${name}/deleted --parents`);
+  // A server writes a snapshot at its start.
+  await user.compose('restart --timeout 0');
+  await user.up();
+  const repeatChanges = async (): Promise<void> => {
+    await user.zkd(`znode rm /${name}/deleted`);
+    await user.zkd(`znode acl set /${name} world:anyone:cdra --yes`);
+  };
+  await repeatChanges();
+  const volumes = await user.listVolumes();
+  await user.compose('down --timeout 0');
+  await sleep(MIN_VOLUME_AGE_MS);
+  await user.up();
+
+  // Another test may leave logs at the same time, which fail the check.
+  const { conclusion, checks } = await user.askDoctor([0, 10]);
+  expect(conclusion.state).toBe('degraded');
+  expect(conclusion.causes[0]).toContain(`deleted znodes exist again: /${name}/deleted`);
+  expect(conclusion.causes[0]).toContain(`outdated ACL: /${name}`);
+  const restores = checks.flatMap(({ cures }) => cures).filter((step) => step.includes('znode restore'));
+  expect(restores.filter((step) => volumes.some((volume) => step.includes(volume)))).toEqual([]);
+
+  await repeatChanges();
+  expect((await user.askDoctor([0, 10])).conclusion.causes.join()).not.toContain(`/${name}`);
+});
+
 it('the znodes that brokers have failed to create are looked up', { timeout: 600_000 }, async () => {
   const failure = 'ERROR Error while creating ephemeral at';
   const create = 'create -e /taken';
