@@ -69,7 +69,10 @@ function suggestVolumes(server: ServerFacts, { servers }: Facts): Suggestion[] {
   if (first && others.length > 0)
     return [advice`Start only while all members serve. ${first}`, 'Then run the doctor again for the next server'];
   const volumes = listFoldersToMove(server).flatMap(({ target }) => ['--volume', `NAME:${target}`]);
-  return [first ?? advice`Copy the files to named volumes, and create the container with ${cmd`${volumes}`}`];
+  return [
+    first ??
+      advice`Copy the files to named volumes, including those of any application in the container, and create the container with ${cmd`${volumes}`}`,
+  ];
 }
 
 const isInside = (folder: string, parent: string): boolean => `${folder}/`.startsWith(`${parent}/`);
