@@ -118,6 +118,25 @@ describe('a container that ends after its check', () => {
   });
 });
 
+it('a crash just before the turn of a container is not blamed on the file', async () => {
+  await world.engine.setRestartPolicy('web-2', 'unless-stopped');
+  world.engine.restartDelayMs = 10;
+  onReload((name) => name === 'web-1' && void sleep(800).then(() => world.engine.exit('web-2', 1)));
+  expect(await sync([...SERVICE, '--exec', 'reload'])).toMatchObject({ exitCode: 0 });
+});
+
+it('a program may reload its file by exiting, if it has a restart policy and gets no notification', async () => {
+  const { engine } = world;
+  for (const name of ['web-1', 'web-2', 'web-3']) await engine.setRestartPolicy(name, 'unless-stopped');
+  const writeFiles = engine.writeFiles.bind(engine);
+  engine.writeFiles = async (id, files) => {
+    await writeFiles(id, files);
+    await sleep(10);
+    engine.exit(id, 3);
+  };
+  expect([(await sync(SERVICE)).exitCode, fileOf('web-3')]).toEqual([0, 'COLOR=blue\n']);
+});
+
 it('a container that is paused during its check is skipped', async () => {
   onReload((name) => name === 'web-1' && void sleep(200).then(() => world.engine.pauseContainer(name)));
   const { exitCode, document } = await syncJson('--exec', 'reload');

@@ -109,7 +109,7 @@ export async function findCrash(
   after: AfterDelivery,
   startedAt: number,
 ): Promise<Crash | undefined> {
-  const runs = await readRuns(engine, container.id, startedAt);
+  const runs = await readRuns(engine, container.id, startedAt - KILL_DELAY_MS);
   return explainEnd(runs.at(-1) ?? [], container, after);
 }
 
@@ -131,7 +131,7 @@ async function readRuns(engine: Engine, containerId: string, startedAt: number):
   const isSettled = async (): Promise<boolean> => (await engine.findContainer(containerId))?.state !== 'removing';
   await waitUntil(isSettled, STATE_CHANGE);
   // The query ends by itself, and its result is needed after an interruption too.
-  const period = { startedAt: startedAt - KILL_DELAY_MS, signal: new AbortController().signal };
+  const period = { startedAt, signal: new AbortController().signal };
   const runs: EngineEvent[][] = [[]];
   for (const event of await readEvents(engine, containerId, period)) {
     if (event.action === 'start') runs.push([]);

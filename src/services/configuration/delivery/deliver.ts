@@ -176,6 +176,7 @@ class RollingDelivery {
     // A canary that was starting may get requests by now, so it is drained like a container in service.
     const mayServe = isCanary && replica.condition === 'starting' && !replica.isHeld;
     let rejection: Rejection | undefined;
+    const startedAt = performance.now();
     replica.progress = 'in-flight';
     replica.outcome = await this.#deliver(replica, (delivery) =>
       deliverIntoContainer(this.#engine, {
@@ -194,7 +195,7 @@ class RollingDelivery {
     if (isChecked && !replica.hasContent && hasFile(replica.outcome)) this.#isVerified = true;
     if (!replica.isOutOfService && replica.outcome.outcome === 'delivered') this.#hasProgressed = true;
     if (replica.healthy && replica.outcome.outcome === 'delivered' && !this.#request.isKnownGood)
-      this.#updated.add(replica, replica.healthy);
+      this.#updated.add(replica, replica.healthy, startedAt);
     // A process that has lost its lease may have seen the effects of another delivery, or a timeout of its own pause.
     if (hasFailed && rejection && !hasReason(replica.outcome.error, 'lease-lost')) {
       this.#isRejected = true;

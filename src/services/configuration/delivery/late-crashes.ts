@@ -11,7 +11,7 @@ const MAX_INTERIM_CHECKS = 5;
 interface Watched<Key> {
   readonly key: Key;
   readonly container: ContainerDetails;
-  /** When the container had passed its check, as a value of `performance.now()`. */
+  /** When the container's turn began, as a value of `performance.now()`. */
   readonly since: number;
 }
 
@@ -30,8 +30,10 @@ export class LateCrashWatch<Key> {
     private readonly after: AfterDelivery,
   ) {}
 
-  add(key: Key, container: ContainerDetails): void {
-    this.#watched.add({ key, container, since: performance.now() });
+  add(key: Key, container: ContainerDetails, since: number): void {
+    // A program that needs no notification may reload its file by exiting, and leave its start to the engine.
+    if (this.after.kind === 'nothing' && container.restartPolicy !== 'no') return;
+    this.#watched.add({ key, container, since });
   }
 
   /** Returns the containers that have crashed since they were added, and stops watching them. Never rejects. */

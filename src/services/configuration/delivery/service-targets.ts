@@ -1,4 +1,4 @@
-/** Finds the targets of a single delivery to a service, and says why each of its other containers is none. */
+/** Finds the targets of a single delivery to a service, and the reason for skipping each other container. */
 import type { ContainerState, ContainerSummary } from '../../../engine/index.js';
 import { hasReason } from '../../../errors.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
