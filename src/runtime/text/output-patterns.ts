@@ -30,6 +30,8 @@ export const OUTPUT_PATTERNS: readonly RegExp[] = [
   // `user:password@host`, but not the digest of an image. Reading backwards from the `@` takes linear time.
   new RegExp(String.raw`@(?!sha256:)(?=[a-z])(?<=(?:^|[\s='"])${USER}(?<secret>[^\s/@]+)@)`, 'dg'),
   new RegExp(String.raw`@(?=${SERVER})(?<=(?:^|[\s='",(])${USER}(?<secret>${PASSWORD})@)`, 'dgi'),
+  // Oracle's JDBC driver has `user/password@host`.
+  /(?<=\bjdbc:oracle:\w{1,10}:[^\s/@]{1,128}\/)[^\s@]+/g,
   // Netty prints the bytes of a request that is not TLS, and they may contain credentials.
   /(?<=not an SSL\/TLS record: )[\da-f]+/g,
   // A client of ZooKeeper that swaps its arguments sends "user:password" as the scheme.

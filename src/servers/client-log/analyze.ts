@@ -137,9 +137,12 @@ function quoteLastError(
   return quoteExceptions(withClientSecrets(fatal));
 }
 
+/** An outer exception often has the URL of a request, whose path or query can contain a token of any form. */
+const URL_PATH = /(?<=\bhttps?:\/\/[^\s/"']{1,300}\/)[^\s"']+/g;
+
 /** The innermost exception says what has gone wrong, but only the outermost says what the program was doing. */
 function quoteExceptions({ text, message, exceptions, secrets }: LogEntry): string {
-  const first = quoteLog(exceptions[0] ?? message, secrets);
+  const first = quoteLog(exceptions[0] ?? message, [...(secrets ?? []), URL_PATH]);
   const last = quoteLog(exceptions.at(-1) ?? message, secrets);
   // Without these words, the exceptions are unrelated, or the last one is the outermost, as in Python.
   if (!text.includes('Caused by: ')) return last;

@@ -148,7 +148,9 @@ function suggestOldDataDir(servers: readonly ServerFacts[]): string[] {
   const present = folders.size > 0 ? ` to ${formatList(folders)}` : '';
   // An empty member that keeps running could be elected, and would overwrite the old data.
   const stop = `stop any ${ANY_APPLICATION}, and all servers`;
-  return [`If dataDir was changed${present}, the data is still in the old folder: ${stop}, and then set it back`];
+  return [
+    `If dataDir was changed${present}, the data is still in the old folder: ${stop}, and then set dataDir to that folder`,
+  ];
 }
 
 /** The response to "conf" names the folder of the files, which is below dataDir. */

@@ -50,24 +50,34 @@ export function listFailingServices(facts: Facts): FailingClient[] {
 function reportFailure(client: FailingClient, facts: Facts): Finding {
   const { compose, analysis, condition, lasting, problems } = client;
   // The client may have overcome its failures to connect, without logging that.
-  const exit = condition === 'has exited' && !problems.some(reportsLostData) ? analysis.lastError : undefined;
+  const exit = condition === 'has exited' && !lasting.some(reportsLostData) ? analysis.lastError : undefined;
   const state = `the service ${compose.service} ${condition}${exit === undefined ? '' : ` with "${exit}"`}`;
   if (problems.length === 0) return ranked(warn(state, CORRECT_FATAL_ERROR), { rank: 'fact' });
   const subject = exit === undefined ? state : `${state}. Before that`;
   const attempt = lasting.find(({ row }) => row.scope === 'connection');
   const mistake = attempt && explainWrongAddress(client, facts);
   if (mistake) return ranked(warn(`${subject}: ${mistake.cause} ("${attempt.quote}")`, mistake.fix), { rank: 'fact' });
-  const [claim] = problems.flatMap((problem) => facts.claims?.get(problem) ?? []);
+  const [claim] = (lasting.length > 0 ? problems : []).flatMap((problem) => facts.claims?.get(problem) ?? []);
   const checked = claim && explainClaim(claim, client, facts);
   if (checked) return ranked(warn(`${subject}: ${checked.cause}`, ...checked.fixes), { rank: 'fact' });
   const log = { name: compose.service, analysis, hasTimeZone: true };
   const { message, cures, significance } = evaluateProblems(problems, log, listLiveLogs(facts));
-  const isOnlyLead = exit !== undefined && hasQuorum(facts) && problems.every(({ row }) => row.nature !== 'cause');
-  // The cause may be unrelated if only the service's own error is next to its exit.
-  const ownFixes = isOnlyLead || lasting.length === 0 ? [CORRECT_FATAL_ERROR] : [];
-  const fixes = [...(isOnlyLead ? [] : cures), ...ownFixes, ...suggestStart(client, facts)];
-  const finding = warn(`${subject}: ${message}`, ...fixes);
+  const fixes = exit === undefined ? cures : addOwnError(cures, client, facts);
+  const finding = warn(`${subject}: ${message}`, ...fixes, ...suggestStart(client, facts));
   return ranked(finding, { ...significance, rank: 'fact', cause: `${subject}: ${significance?.cause}` });
+}
+
+/** Decides how much the problems with ZooKeeper have to do with the error with which a service has exited. */
+function addOwnError(
+  fixes: readonly Suggestion[],
+  { lasting, problems }: FailingClient,
+  facts: Facts,
+): readonly Suggestion[] {
+  if (hasQuorum(facts) && problems.every(({ row }) => row.nature !== 'cause')) return [CORRECT_FATAL_ERROR];
+  if (lasting.length > 0) return fixes;
+  // The service has survived a failed request, but it may have waited for a connection until it gave up.
+  const hasSurvived = problems.every(({ row }) => row.scope === 'request');
+  return hasSurvived ? [CORRECT_FATAL_ERROR, ...fixes] : [...fixes, CORRECT_FATAL_ERROR];
 }
 
 function suggestStart({ compose, condition, problems }: FailingClient, facts: Facts): Suggestion[] {

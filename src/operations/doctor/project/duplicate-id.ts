@@ -26,8 +26,8 @@ export function suggestSeparatingBrokers({ compose, runtime, condition }: Failin
   const stopRestarts = advice`${roles}. First stop the restarts: ${cmd`docker stop ${runtime.name}`}`;
   return [
     condition === 'has exited' ? roles : stopRestarts,
-    'Stop the copy. Save the folders in log.dirs of each stopped broker with "docker cp", because the next step can delete messages from them',
-    advice`Recreate the copy with a new id and a new, empty volume for log.dirs. Then start the original if it is stopped. For ${compose.service}, run: ${suggestUp(compose)}`,
+    'Stop the copy. Save the folders in log.dirs of each stopped broker with "docker cp", because the next step can delete messages from them. If the copy runs with --rm, save its folders before the stop',
+    advice`Recreate the copy with a new id and a new, empty volume for log.dirs. Then start the original if it is stopped. Whichever of the two ${compose.service} is, this recreates or starts it: ${suggestUp(compose)}`,
     `If the copy was ever registered, some messages may now be only in the saved folders. To read them, see ${MANUAL_SECTION}`,
   ];
 }

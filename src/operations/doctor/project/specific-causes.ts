@@ -41,7 +41,8 @@ function isRuledOut(problem: ClientProblem, failure: LastingFailure, client: Pro
   const isDisconnected = failure.condition === 'is disconnected';
   if (problem.row.scope === 'request') return isDisconnected && !endsConnection(problem.row);
   // A client connects although it cannot authenticate.
-  if (isAboutAuthentication(problem) && !isDisconnected) return false;
+  const mayBeDenied = !isDisconnected || failure.problems.some(isAboutAuthentication);
+  if (isAboutAuthentication(problem) && mayBeDenied) return false;
   if (isBeforeFirstSession(problem, client) && hasConnectedSince(problem, failure, client)) return true;
   if (failure.problems.length > 0) return failure.problems.every((lasting) => isOverBefore(problem, lasting.first));
   return isOverBefore(problem, { timeMs: client.runtime.container?.finishedAtMs ?? NaN });

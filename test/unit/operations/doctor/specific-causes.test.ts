@@ -100,6 +100,21 @@ describe('an earlier cause', () => {
     expect(nextSteps.join()).toMatch(/trust.*Correct that error/is);
   });
 
+  it('comes after the own error of a service that has survived it', () => {
+    const stale = 'java.lang.RuntimeException: Invalid cluster.id in: meta.properties. Expected a, but read b';
+    const { causes, nextSteps } = diagnoseProject(analyze([1, CONNECT], [2, stale], [90, OWN_ERROR]), 'exits');
+    expect(causes[0]).toMatch(/gave up.* Before that: /);
+    expect(String(nextSteps[0])).toMatch(/^Correct that error/);
+  });
+
+  it('is named for a running service whose login fails again after each connection', () => {
+    const fips = logged('WARN Client will not use DIGEST-MD5 as SASL mechanism, because FIPS mode is enabled');
+    const login = logged('WARN SASL configuration failed: javax.security.auth.login.LoginException: No password');
+    const log = analyze([1, fips], [2, CONNECT], [3, login], [100, login], [105, login]);
+    expect(log.problems.map(({ row }) => row.family)).toEqual(['sasl-fips', 'jaas-login']);
+    expect(diagnoseProject(log, 'runs').causes[0]).toMatch(/is disconnected: .*FIPS/);
+  });
+
   it('is named if a denial follows from a failed login, although the client has connected', () => {
     const login = logged('WARN SASL configuration failed: javax.security.auth.login.LoginException: No password');
     const denial = 'org.apache.zookeeper.KeeperException$NoAuthException: KeeperErrorCode = NoAuth for /a';
@@ -124,4 +139,14 @@ it('a service that has exited gets its outermost exception with the innermost', 
   expect(diagnoseProject(log, 'exits').causes).toEqual([
     `the service app has exited with "${outer}; caused by ${inner}"`,
   ]);
+});
+
+it.each([
+  'java.sql.SQLException: jdbc:oracle:thin:scott/hunter2@db:1521/orcl',
+  'org.example.AccessException: POST to "https://db/bot1:hunter2/send?sig=hunter2" has failed',
+])('the outermost exception %s keeps its host, and loses its secret', (outer) => {
+  const lines = [`Exception in thread "main" ${outer}`, 'Caused by: java.net.ConnectException: Connection refused'];
+  const [cause] = diagnoseProject(analyze([1, CONNECT], [5, ...lines]), 'exits').causes;
+  expect(cause).toMatch(/[@/]db[:/]/);
+  expect(cause).not.toContain('hunter2');
 });
