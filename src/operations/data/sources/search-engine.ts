@@ -11,6 +11,7 @@ import {
 } from '../../../engine/index.js';
 import type { ServerImage } from '../../../engine/images/index.js';
 import { compare } from '../../../runtime/compare.js';
+import { logIgnoredError } from '../../../runtime/ignore-error.js';
 import { findStoppedContainers, isAnonymousVolume } from '../../../servers/access/index.js';
 import type { Address } from '../../../zookeeper/index.js';
 import {
@@ -122,7 +123,12 @@ async function listFolders(
   const list = (sources: readonly Source[]): Promise<Listing['folders'] | undefined> =>
     withDataFolders(engine, image, sources, async (listed) => listed);
   const newest = volumes.slice(0, VOLUMES_PER_CONTAINER);
-  const first = await list([...mounts, ...newest.map(toSource)]);
+  const anonymous = newest.filter(({ name }) => isAnonymousVolume(name));
+  const first = await list([...mounts, ...newest.map(toSource)]).catch((error: unknown) => {
+    if (anonymous.length === newest.length) throw error;
+    logIgnoredError('A named volume may have a device that cannot be mounted', error);
+    return list([...mounts, ...anonymous.map(toSource)]);
+  });
   if (!first) return { folders: [], isCutShort: true };
 
   const folders = [...first];

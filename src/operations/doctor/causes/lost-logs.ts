@@ -25,8 +25,8 @@ interface Loss {
   /** Continues the sentence that says which volume was replaced. */
   readonly description: string;
   readonly steps: readonly Suggestion[];
-  /** Whether some losses have no step yet, so that the user has to run the doctor again. */
-  readonly hasMoreSteps: boolean;
+  /** Whether some losses have no step yet, and need another run of the doctor. Undefined if that is unknown. */
+  readonly hasMoreSteps: boolean | undefined;
 }
 
 /** Reports that a server has started without its transaction logs, unless the live tree has all of their changes. */
@@ -37,12 +37,17 @@ export function reportReplacedLogs(server: ServerFacts, facts: Facts): Finding |
   const loss = describeLoss(lost, facts.lostZnodes);
   if (!loss) return undefined;
   const message = `${storage.logs.mountPoint} was replaced by a new anonymous volume, ${loss.description}`;
-  // Once the logs are on a named volume, the doctor no longer looks for the old ones.
-  const lastStep = loss.hasMoreSteps
-    ? advice`Do not recreate the container yet, and run the doctor again for the remaining steps: ${cmd`zkd doctor`}`
-    : suggestNamedVolume(server, lost.affected.length > 1 ? 'NAME' : labelOf(server));
+  const lastStep = suggestLastStep(loss, server, lost);
   if (loss.status === 'warn') return ranked(warn(message, ...loss.steps, lastStep), { rank: 'data', movesData: true });
   return ranked(fail(message, ...loss.steps, lastStep), { explains: ['copies', 'lost-data'], movesData: true });
+}
+
+/** Once the logs are on a named volume, the doctor no longer looks for the old ones. */
+function suggestLastStep({ hasMoreSteps }: Loss, server: ServerFacts, lost: LostLogs): Suggestion {
+  if (hasMoreSteps)
+    return advice`Do not recreate the container yet, and run the doctor again for the remaining steps: ${cmd`zkd doctor`}`;
+  const move = suggestNamedVolume(server, lost.affected.length > 1 ? 'NAME' : labelOf(server));
+  return hasMoreSteps === false ? move : advice`Take this step only when no writes are missing. ${move}`;
 }
 
 function describeLoss(lost: LostLogs, lostZnodes: LostZnodes | undefined): Loss | undefined {
@@ -81,7 +86,7 @@ function describeUnreadLogs(lost: LostLogs, { changes, unreadVolumes }: LostZnod
     status: 'fail',
     description: `${UNCHECKED}. ${describeLocation(unreadVolumes)}${known}`,
     steps: [...previews, ...suggestRepeating(changes, lost)],
-    hasMoreSteps: false,
+    hasMoreSteps: undefined,
   };
 }
 
@@ -92,8 +97,11 @@ function describeFailedSearch(lost: LostLogs): Loss {
   return {
     status: 'fail',
     description: `${UNCHECKED}, because the search of the unused volumes for the old transaction logs was cut short${location}`,
-    steps: ['Do not prune volumes. Run the doctor again when the engine is less busy', ...previews],
-    hasMoreSteps: false,
+    steps: [
+      'Do not prune volumes. Run the doctor again, with ZKD_DEBUG=1 to see why the search has failed',
+      ...previews,
+    ],
+    hasMoreSteps: undefined,
   };
 }
 
@@ -111,7 +119,7 @@ function describeUncomparedLogs(lost: LostLogs): Loss {
     status: 'fail',
     description: `${UNCHECKED}. ${describeLocation(volumes)}`,
     steps: [...previews, retry],
-    hasMoreSteps: false,
+    hasMoreSteps: undefined,
   };
 }
 
@@ -143,7 +151,7 @@ function describeChanges(changes: readonly LostChange[]): string {
     const paths = changes.filter((change) => change.kind === kind).map(({ path }) => path);
     return paths.length > 0 ? `${effect}: ${formatPaths(paths)}` : [];
   });
-  return effects.join(', and ');
+  return effects.join('; ');
 }
 
 const describeLocation = (volumes: readonly string[]): string =>

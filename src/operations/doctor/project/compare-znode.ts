@@ -14,21 +14,21 @@ export interface LiveZnode {
 }
 
 /** An application that starts without its data writes new ids, so the time does not decide about a clue. */
-export function mayHaveOutdatedData({ content }: LoggedZnode, stat: Stat): boolean {
+export function mayHaveOutdatedData({ content, supersededDigests }: LoggedZnode, stat: Stat): boolean {
   if (content === undefined || content.type === 'deleted') return false;
-  return content.clue !== undefined || Date.parse(stat.mtime) < content.timeMs;
+  return content.clue !== undefined || supersededDigests.length > 0 || Date.parse(stat.mtime) < content.timeMs;
 }
 
 export const mayHaveOutdatedAcl = ({ acl }: LoggedZnode, stat: Stat): boolean =>
   acl !== undefined && stat.aversion < acl.aclVersion;
 
 /** Returns one change at most, because the restore of a write also brings back the ACL. */
-export function findLostChange(logged: LoggedZnode, live: LiveZnode): LostChange | undefined {
+export function findLostChange(logged: LoggedZnode, live: LiveZnode, snapshotZxid: bigint): LostChange | undefined {
   const { path, content, acl } = logged;
   const { stat } = live;
   const needed = findNeededWrite(logged);
   if (needed && stat !== null && live.data === undefined) return { kind: 'hidden', path, volume: needed.volume };
-  if (stat === undefined) return findHiddenChange(logged);
+  if (stat === undefined) return findHiddenChange(logged, snapshotZxid);
   if (content && isWriteLost(logged, live)) return { kind: 'write', path, volume: content.volume };
   // The server removes the other kinds of znodes by itself.
   if (stat?.kind !== 'persistent') return undefined;
@@ -38,9 +38,11 @@ export function findLostChange(logged: LoggedZnode, live: LiveZnode): LostChange
   return undefined;
 }
 
-/** A hidden znode exists, so its creation is not lost. */
-function findHiddenChange({ path, content, acl, hasCurrentChange }: LoggedZnode): LostChange | undefined {
-  const change = content?.type === 'created' ? acl : (content ?? acl);
+/** A hidden znode exists, so its creation is not lost. Neither is a change that the snapshot has. */
+function findHiddenChange(logged: LoggedZnode, snapshotZxid: bigint): LostChange | undefined {
+  const { path, content, acl, hasCurrentChange } = logged;
+  const changes = content?.type === 'created' ? [acl] : [content, acl];
+  const change = changes.find((candidate) => candidate !== undefined && candidate.zxid > snapshotZxid);
   return change && !hasCurrentChange ? { kind: 'hidden', path, volume: change.volume } : undefined;
 }
 
@@ -49,10 +51,14 @@ function isWriteLost(logged: LoggedZnode, { stat, data }: LiveZnode): boolean {
   if (content === undefined || content.type === 'deleted') return false;
   if (!stat) return true;
   if (stat.kind === 'ephemeral' || !mayHaveOutdatedData(logged, stat)) return false;
-  if (data === undefined) return true;
+  const isOlder = Date.parse(stat.mtime) < content.timeMs;
+  if (data === undefined) return isOlder;
   if (content.clue) return findClueIn(path, data, [content.clue]) === undefined;
+  const digest = digestData(data);
   // A restore does not write the data that a znode already has, so its time stays behind.
-  return digestData(data) !== content.dataDigest;
+  if (digest === content.dataDigest) return false;
+  // The restore of an earlier log has a new time, but old data.
+  return isOlder || logged.supersededDigests.includes(digest);
 }
 
 /** A restore sets only the last ACL, so the version of a restored znode can stay below the logged one. */

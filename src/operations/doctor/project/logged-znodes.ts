@@ -32,17 +32,27 @@ export interface LoggedZnode {
   /** The last creation, write or delete. */
   content?: LoggedWrite | LoggedDelete;
   acl?: LoggedAcl;
+  /** The data of the writes on earlier volumes. It is empty once the current logs have repeated the last write. */
+  supersededDigests: string[];
   isTransient: boolean;
   /** Whether the current logs have a change of the znode, such as that of a restore. */
   hasCurrentChange: boolean;
 }
 
-export const digestData = (data: Buffer): string => createHash('sha256').update(data).digest('base64');
+/** Data up to this size is kept as it is, which is faster than a hash. */
+const MAX_PLAIN_BYTES = 128;
+
+export function digestData(data: Buffer): string {
+  if (data.length <= MAX_PLAIN_BYTES) return `=${data.toString('latin1')}`;
+  return createHash('sha256').update(data).digest('base64');
+}
 
 export class LoggedZnodes {
   /** For each path, the last change of each type on each volume, in the order in which they were added. */
   readonly #entries = new Map<string, Entry[]>();
   readonly #changeCounts = new Map<string, number>();
+  /** The data that the current logs have written again after an old log, as a restore does, by path. */
+  readonly #repeatedDigests = new Map<string, Set<string>>();
   readonly #clues: readonly DataClue[];
   readonly #currentVolume: string | undefined;
 
@@ -53,10 +63,20 @@ export class LoggedZnodes {
 
   add(change: LoggedChange, origin: ChangeOrigin): void {
     const { volume } = origin;
-    const earlier = this.#entries.get(change.path) ?? [];
-    const kept = earlier.filter((entry) => entry.volume !== volume || entry.type !== change.type);
-    this.#entries.set(change.path, [...kept, toEntry(change, origin, this.#clues)]);
+    const entries = this.#entries.get(change.path) ?? [];
+    const index = entries.findIndex((other) => other.volume === volume && other.type === change.type);
+    if (index >= 0) entries.splice(index, 1);
+    const entry = toEntry(change, origin, this.#clues);
+    if (volume === this.#currentVolume) this.#noteRepetition(change.path, entry, entries);
+    entries.push(entry);
+    this.#entries.set(change.path, entries);
     this.#changeCounts.set(volume, this.#countChanges(volume) + 1);
+  }
+
+  #noteRepetition(path: string, entry: Entry, earlier: readonly Entry[]): void {
+    const digest = digestOf(entry);
+    if (digest === undefined || !earlier.some((other) => digestOf(other) === digest)) return;
+    this.#repeatedDigests.set(path, (this.#repeatedDigests.get(path) ?? new Set<string>()).add(digest));
   }
 
   /** Returns the znodes that have to be compared with the live tree. */
@@ -66,11 +86,14 @@ export class LoggedZnodes {
   }
 
   #replay(path: string, entries: readonly Entry[]): LoggedZnode {
-    const znode: LoggedZnode = { path, isTransient: false, hasCurrentChange: false };
+    const znode: LoggedZnode = { path, supersededDigests: [], isTransient: false, hasCurrentChange: false };
     const old = entries.filter(({ volume }) => volume !== this.#currentVolume);
     const current = entries.filter(({ volume }) => volume === this.#currentVolume);
     for (const entry of this.#mergeCopies(old)) applyOldChange(znode, entry);
     for (const entry of current) applyCurrentChange(znode, entry);
+    const lastDigest = digestOf(znode.content);
+    const wasRestored = lastDigest !== undefined && this.#repeatedDigests.get(path)?.has(lastDigest);
+    if (wasRestored) znode.supersededDigests = [];
     return znode;
   }
 
@@ -92,6 +115,9 @@ export class LoggedZnodes {
   }
 }
 
+const digestOf = (entry: Entry | undefined): string | undefined =>
+  entry && 'dataDigest' in entry ? entry.dataDigest : undefined;
+
 const compareTransactions = (a: ChangeOrigin, b: ChangeOrigin): number =>
   a.timeMs - b.timeMs || Number(a.zxid - b.zxid);
 
@@ -99,8 +125,11 @@ const compareTransactions = (a: ChangeOrigin, b: ChangeOrigin): number =>
 function toEntry(change: LoggedChange, origin: ChangeOrigin, clues: readonly DataClue[]): Entry {
   if (change.type === 'deleted') return { ...origin, type: 'deleted' };
   if (change.type === 'acl') return { ...origin, type: 'acl', acl: toAcl(change.acl), aclVersion: change.aclVersion };
+  // This runs for each write, and a spread would take most of the time.
   return {
-    ...origin,
+    volume: origin.volume,
+    zxid: origin.zxid,
+    timeMs: origin.timeMs,
     type: change.type,
     isTransient: change.type === 'created' && change.kind !== 'persistent',
     dataDigest: digestData(change.data),
@@ -119,6 +148,8 @@ function applyOldChange(znode: LoggedZnode, entry: Entry): void {
   }
   const needed = findNeededWrite(znode);
   if (needed && needed.volume !== entry.volume) return;
+  const superseded = znode.content?.volume === entry.volume ? undefined : digestOf(znode.content);
+  if (superseded !== undefined) znode.supersededDigests.push(superseded);
   znode.content = entry;
   if (entry.type === 'created') znode.isTransient = entry.isTransient;
   if (entry.type === 'deleted') znode.acl = undefined;

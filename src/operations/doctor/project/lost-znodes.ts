@@ -35,15 +35,21 @@ export async function findLostZnodes(
     readLoggedChanges(engine, request).catch(ignoreError('Only a preview of the restore is suggested')),
   );
   if (!reading) return undefined;
-  const changes = await live.withSession((session) => compareWithLiveTree(znodes.list(), session));
+  const changes = await live.withSession((session) =>
+    compareWithLiveTree(znodes.list(), request.snapshotZxid, session),
+  );
   const unreadVolumes = reading.unreadVolumes.filter((volume) => volume !== currentVolume);
   return changes && { changes, unreadVolumes };
 }
 
-async function compareWithLiveTree(znodes: readonly LoggedZnode[], session: ZooKeeperSession): Promise<LostChange[]> {
+async function compareWithLiveTree(
+  znodes: readonly LoggedZnode[],
+  snapshotZxid: bigint,
+  session: ZooKeeperSession,
+): Promise<LostChange[]> {
   const pool = new WorkPool(CONCURRENT_READS);
   const compare = async (logged: LoggedZnode): Promise<LostChange | undefined> =>
-    findLostChange(logged, await readLiveZnode(logged, session));
+    findLostChange(logged, await readLiveZnode(logged, session), snapshotZxid);
   const changes = await Promise.all(znodes.map((logged) => pool.run(() => compare(logged))));
   return changes.filter((change) => change !== undefined);
 }

@@ -1,5 +1,6 @@
 /** The doctor compares the transaction logs of replaced volumes with the live tree. */
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { findLostChange } from '../../../../src/operations/doctor/project/compare-znode.js';
 import type { DataClue } from '../../../../src/servers/client-log/index.js';
 import { parseAcl, type AclEntry } from '../../../../src/zookeeper/index.js';
 import { flipped, stepsOf } from '../../../support/data-files.js';
@@ -288,6 +289,29 @@ describe('a lost change of an ACL', () => {
   });
 });
 
+describe('a znode that two lost logs have written', () => {
+  beforeEach(async () => {
+    await world.leaveLog(0, [app.create('/config', 'first')]);
+    await world.leaveLog(1, [app.create('/config', 'second')]);
+  });
+
+  it('still needs the later log after the restore of the earlier one', async () => {
+    await world.leaveLog(CURRENT, [app.create('/config', 'first')]);
+    await putAt(AFTER_LOSS_MS, '/config', { data: 'first' });
+    expect((await examine()).restored).toEqual([volumeOf(1)]);
+  });
+
+  it('needs no restore if an application has returned to the earlier data after both', async () => {
+    await world.leaveLog(CURRENT, [
+      app.create('/config', 'first'),
+      app.set('/config', 'second'),
+      app.set('/config', 'first'),
+    ]);
+    await putAt(AFTER_LOSS_MS, '/config', { data: 'first' });
+    await expectNoLoss();
+  });
+});
+
 describe('a znode that its ACL hides', () => {
   beforeEach(async () => {
     world.znodes.tree.hidesStats = true;
@@ -300,6 +324,13 @@ describe('a znode that its ACL hides', () => {
     expect({ state, status }).toEqual({ state: 'degraded', status: 'warn' });
     expect(message).toMatch(/could not check .*\/secret/);
     expect(steps).toContain('--auth-file');
+  });
+
+  it('counts as present if the snapshot has that change', () => {
+    const content = { type: 'deleted', volume: 'old', zxid: 5n, timeMs: 0 } as const;
+    const logged = { path: '/secret', content, supersededDigests: [], isTransient: false, hasCurrentChange: false };
+    const kinds = [4n, 5n].map((snapshotZxid) => findLostChange(logged, { stat: undefined }, snapshotZxid)?.kind);
+    expect(kinds).toEqual(['hidden', undefined]);
   });
 
   it('counts as present if a lost log has only created it', async () => {
@@ -341,6 +372,18 @@ describe('the search for the replaced logs', () => {
     await world.leaveLog(0, [app.create('/orders')]);
     await leaveOtherVolumes(120, startOf(1));
     expect((await examine()).restored).toEqual([volumeOf(0)]);
+  });
+
+  it('finds them beside a named volume that cannot be mounted', async () => {
+    await world.leaveLog(0, [app.create('/orders')]);
+    await world.engine.createVolume('zoo1-backup');
+    let failures = 0;
+    world.engine.onStart = ({ spec }) => {
+      if (!spec.mounts?.some(({ volume }) => volume === 'zoo1-backup')) return;
+      failures += 1;
+      throw new Error('failed to mount local volume');
+    };
+    expect([(await examine()).restored, failures]).toEqual([[volumeOf(0)], 1]);
   });
 
   it('mounts no additional volumes that are much older than the snapshots', async () => {
