@@ -67,7 +67,7 @@ const STAND_INS: readonly StandIn[] = [
   },
   { pattern: /^((?:docker|zkd) .*)$/, action: execute },
   { pattern: /^Do not prune volumes\. Bring the znodes back, [^:]*: ((?:mkdir|zkd) .*)$/, action: execute },
-  { pattern: /^Do the same with the logs of the next container: (zkd .*)$/, action: execute },
+  { pattern: /^Do the same with the logs of the next container[^:]*: (zkd .*)$/, action: execute },
   { pattern: /^Unless a volume is mounted read-only, give the data to [^:]*: (docker .*)$/, action: execute },
   {
     pattern: /^Free up space .*, run the commands that this prints: (zkd .*)$/,
