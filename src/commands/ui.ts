@@ -5,9 +5,11 @@ import { advanced } from '../cli/flags/common/help-group.js';
 import { showSecretsFlag } from '../cli/flags/config/keys.js';
 import { registryFlag } from '../cli/flags/services/registry.js';
 import { withoutVariable } from '../cli/flags/common/without-variable.js';
+import { identifyTarget } from '../cli/target/find-ensemble.js';
 import { liveOrigin } from '../cli/target/live-origin.js';
 import { findManagedEnsemble } from '../cli/target/managed-ensemble.js';
 import { discoveredRouteOf, type Target } from '../cli/target/target.js';
+import type { Engine } from '../engine/index.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ExitCodeName } from '../exit-codes.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
@@ -38,7 +40,7 @@ The URL contains an access token. Any user of this machine who knows the URL can
     { description: 'Open it for any ZooKeeper', command: '<%= config.bin %> ui --connect zk1:2181,zk2:2181' },
   ];
   static override flags = {
-    write: boolean({ summary: 'Allow editing, moving, deleting and restoring znodes.' }),
+    write: boolean({ summary: 'Allow editing, importing, moving, deleting and restoring znodes.' }),
     port: custom<number>({
       helpValue: 'N',
       parse: async (input) => parseWholeNumber(input, 'Port', 0, 65_535),
@@ -70,6 +72,7 @@ The URL contains an access token. Any user of this machine who knows the URL can
       probe: this.context.queryServer,
       inspectorOptions,
       engine: () => this.engine(),
+      identify: (engine: Engine) => identifyTarget(target, this.targets.context, engine),
       connection: () => this.sessions.connection(),
       connect: () => this.sessions.connect(),
       findDataOrigin: () => liveOrigin(managedCluster?.name, uiContext.connection, inspectorOptions),

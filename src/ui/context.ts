@@ -3,6 +3,7 @@ import type { ConnectedSession, Connection, InspectorOptions } from '../servers/
 import type { Engine } from '../engine/index.js';
 import type { HistoryOrigin } from '../operations/data/index.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
+import type { SelectedRegistry } from '../services/registry/index.js';
 import type { ServerProbe } from '../zookeeper/index.js';
 
 export interface UiContext {
@@ -19,6 +20,8 @@ export interface UiContext {
   readonly probe: ServerProbe;
   readonly inspectorOptions: InspectorOptions;
   readonly engine: () => Promise<Engine>;
+  /** Returns what identifies this ZooKeeper as the owner of containers. */
+  readonly identify: (engine: Engine) => Promise<SelectedRegistry>;
   /** The sessions of `connection` and `connect` hide secrets: see `secret-filter.ts`. */
   readonly connection: () => Promise<Connection>;
   readonly connect: () => Promise<ConnectedSession>;

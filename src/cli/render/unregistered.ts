@@ -5,9 +5,12 @@ import type { Unregistered } from '../../services/registry/index.js';
 /** The number of unregistered containers that are named on stderr. */
 const MAX_NAMED = 10;
 
+export const describeMissingRecord = ({ container, cause }: Unregistered): string =>
+  `${container} is not registered: ${cause}`;
+
 export function describeUnregistered(unregistered: readonly Unregistered[]): string[] {
   const named = unregistered.slice(0, MAX_NAMED);
-  const warnings = named.map(({ container, cause }) => `${container} is not registered: ${cause}`);
+  const warnings = named.map(describeMissingRecord);
   if (unregistered.length > MAX_NAMED) warnings.push(`Use --json to see all ${unregistered.length} missing instances`);
   return warnings;
 }

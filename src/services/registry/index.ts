@@ -25,6 +25,7 @@ export {
   explainUnregistered,
   listEvidentlyUnregistered,
   type Explanation,
+  type Listing,
   type Unregistered,
   type UnregisteredQuery,
 } from './agent/unregistered.js';

@@ -5,6 +5,7 @@ import type { UiContext } from '../context.js';
 import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { readDeliveries, withCells } from './service-secrets.js';
+import { warnOfUnregistered } from './unregistered.js';
 
 export const instancesFeed = {
   command: (_: string, { registry }: UiContext) =>
@@ -12,10 +13,15 @@ export const instancesFeed = {
   follow(_: string, context: FeedContext) {
     const root = context.registry;
     const read = async () => {
-      const { session, queryEngine, warn } = await context.openLookup();
-      const { registrations, denied, warnings } = await listRegistrations(session, { root }, queryEngine(viewEngine));
+      const lookup = await context.openLookup();
+      const { session, queryEngine, warn } = lookup;
+      const viewing = queryEngine(viewEngine);
+      const { registrations, denied, warnings } = await listRegistrations(session, { root }, viewing);
       for (const warning of warnings) warn(warning);
       for (const path of denied) warn(`No permission to read "${path}"`);
+      const view = await viewing;
+      // A container may have a record that cannot be read.
+      if (view && denied.length === 0) await warnOfUnregistered({ view, registrations }, lookup, context);
       return Promise.all(registrations.map((registration) => withCells(registration, session, context)));
     };
     return pollOnTreeChange(root, read, context);

@@ -8,7 +8,7 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createNode, removeTree } from '../../../src/znodes/index.js';
 import { OPEN_ACL, openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { docker, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
+import { docker, IMAGE, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import {
   expectAccessible,
   launchBrowser,
@@ -270,6 +270,29 @@ describe('the web UI', () => {
     const page = await open('services');
     await see(page, /Containers[^]*\tState\tHealth\tSession\tNote[^]*\trunning\t.*\tdraining/);
     await expectAccessible(page);
+  });
+
+  it('warns about a dead replica like containers ls, also if no other is left', async () => {
+    const env = { ZKD_CLUSTER: cluster.name, ZKD_ROOT: '/dead' };
+    const run = async (...args: string[]) => {
+      const result = await zkd(['containers', ...args], { env });
+      expect(result).toMatchObject({ exitCode: 0 });
+      return result;
+    };
+    const service = `${cluster.name}-dead`;
+    onTestFinished(async () => void (await run('rm', service, '--force', '--volumes')));
+    await run('run', '--service', service, '--port', '80', '--replicas', '2', IMAGE, '--', 'sleep', '600');
+    await run('register', `${service}-1`, '--service', service, '--port', '80', '--persistent');
+    await docker('kill', `${service}-2`);
+    const page = await openUi(['ui', '--registry', '/dead'], 'services', env);
+    const expectWarningOfLs = async (container: string): Promise<void> => {
+      const warning = new RegExp(`${container} is not registered: \\w+ \\w+`).exec((await run('ls')).stderr)?.[0];
+      await see(page, warning ?? 'containers ls has no warning');
+    };
+    await expectWarningOfLs(`${service}-2`);
+    await docker('kill', `${service}-1`);
+    await removeTree(session, '/dead');
+    await expectWarningOfLs(`${service}-1`);
   });
 
   it('shortens the id of an image', async () => {
