@@ -5,8 +5,11 @@
  * - `/api/create` and `/api/set` take a `WriteRequest`.
  * - `/api/preview` takes a `ChangeRequest` with a random `id`, and responds with a `Preview`. The server keeps its
  *   plan.
+ * - `/api/preview-file` does the same for a request with a file. Its JSON has the `fileName` and the `fileSize`, and is
+ *   followed by a line feed and the file's bytes.
  * - `/api/apply` takes that `id` and the `confirmation`, and responds with the `AppliedChange` at the end.
  * - `/api/progress` responds with the number of `nodes` that were changed so far, and `/api/discard` drops the plan.
+ * - `/api/download` takes a `DownloadRequest`, and responds with one `DownloadMessage` per line.
  */
 import type { Feed } from './feeds/feed.js';
 import { doctorFeed } from './feeds/doctor.js';

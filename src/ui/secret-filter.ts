@@ -5,6 +5,7 @@
  * The filter is a part of each session that the web UI opens: secret data reads as empty, and ACLs have no password
  * hashes. So no feed, warning or error can contain a secret, unless its code calls `withoutFilter`.
  */
+import { ZkdError } from '../errors.js';
 import type { ConnectedSession, Connection } from '../servers/connection/index.js';
 import { isSecret, isSecretUnder, readAclsToRoot } from '../znodes/index.js';
 import type { AclEntry, NodeData, ZooKeeperSession } from '../zookeeper/index.js';
@@ -62,6 +63,13 @@ export const isHidden = async (session: ZooKeeperSession, path: string, options:
 
 /** Whether the filter has removed the data from this result of `get`. */
 export const isDataHidden = ({ data, stat }: NodeData): boolean => data.length < stat.dataLength;
+
+export function hiddenDataError(path: string): ZkdError {
+  const cause = 'this znode or one of its parents is not readable by everyone';
+  return new ZkdError('refused', `The data of "${path}" is hidden, because ${cause}`, {
+    suggestions: ['Use the command, or start "zkd ui" with --show-secrets'],
+  });
+}
 
 /** Returns an object that behaves like `target`, except for the given members. */
 function override<Target extends object>(target: Target, members: Partial<Target>): Target {

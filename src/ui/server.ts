@@ -5,13 +5,14 @@ import { readFile } from 'node:fs/promises';
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
-import { parseStoredObject } from '../runtime/stored-format.js';
-import { readAtMost } from '../runtime/streams/read-at-most.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import type { UiContext } from './context.js';
+import type { Download } from './downloads/download.js';
+import { selectDownload, sendDownload } from './downloads/send-download.js';
 import { StatusMonitor } from './monitor.js';
 import { trackSessions } from './own-sessions.js';
 import type { Greeting } from './protocol.js';
+import { readBody, readBodyWithFile } from './request-body.js';
 import { problemOf, Tab, type ServerContext } from './tab.js';
 import { handleChange } from './write.js';
 
@@ -24,7 +25,6 @@ interface ServeOptions {
   readonly onListen: (address: string) => Promise<void>;
 }
 
-const REQUEST_LIMIT = { label: 'The request', maxKilobytes: 4096 };
 /**
  * Matches the allowed Host headers: that of the printed URL, and that of an SSH tunnel's local end, with any port. This
  * is deliberately narrower than `isLoopback`. The server listens only on 127.0.0.1, and a change to that shared helper
@@ -122,13 +122,6 @@ function checkToken({ authorization = '' }: IncomingHttpHeaders, token: string):
     );
 }
 
-function checkContentLength(headers: IncomingHttpHeaders): void {
-  if (Number(headers['content-length']) > REQUEST_LIMIT.maxKilobytes * 1024)
-    throw new ZkdError('usage', `The request is larger than the limit of ${REQUEST_LIMIT.maxKilobytes / 1024} MB`, {
-      details: { reason: 'too-large' },
-    });
-}
-
 /** Sends a file of the web UI. The document gets a new nonce each time, for the styles that the editor adds to it. */
 async function sendFile(response: ServerResponse, file: URL, type: string): Promise<void> {
   const content = await readFile(file);
@@ -150,12 +143,30 @@ async function routeRequest(request: IncomingMessage, response: ServerResponse, 
   const staticFile = method === 'GET' || method === 'HEAD' ? STATIC_FILES.get(pathname) : undefined;
   if (staticFile) return sendFile(response, new URL(staticFile.file, site.page), staticFile.type);
   checkToken(headers, site.token);
-  checkContentLength(headers);
-  const body = parseStoredObject(await readAtMost(request, REQUEST_LIMIT)) ?? {};
   const action = method === 'POST' ? url.replace(/^\/api\//, '') : '';
+  if (action === 'preview-file')
+    return sendResult(response, await handleChange('preview', await readBodyWithFile(request), site.context));
+  const body = await readBody(request);
   if (action === 'tab') return openTab(response, site);
-  const result = action === 'subscribe' ? subscribe(site.tabs, body) : await handleChange(action, body, site.context);
+  if (action === 'download') return streamDownload(response, selectDownload(body), site);
+  if (action === 'subscribe') return sendResult(response, subscribe(site.tabs, body));
+  return sendResult(response, await handleChange(action, body, site.context));
+}
+
+function sendResult(response: ServerResponse, result: object): void {
   response.writeHead(200, HEADERS).end(JSON.stringify(result));
+}
+
+/** Resolves when the line was sent, or the connection has been closed. */
+const sendLine = (response: ServerResponse, line: string): Promise<void> =>
+  new Promise((resolve) => response.write(`${line}\n`, () => resolve()));
+
+async function streamDownload(response: ServerResponse, download: Download, { context }: Site): Promise<void> {
+  const closed = new AbortController();
+  response.writeHead(200, HEADERS).once('close', () => closed.abort());
+  const send = (message: object): Promise<void> => sendLine(response, JSON.stringify(message));
+  await sendDownload(download, context, { send, signal: closed.signal });
+  response.end();
 }
 
 const notFoundError = (): ZkdError => new ZkdError('not-found', 'The requested resource was not found');
@@ -168,7 +179,7 @@ function subscribe(tabs: Site['tabs'], { tab: id, keys }: Readonly<Record<string
 }
 
 async function openTab(response: ServerResponse, { context, tabs }: Site): Promise<void> {
-  const send = (line: string) => new Promise((resolve) => response.write(`${line}\n`, resolve));
+  const send = (line: string): Promise<void> => sendLine(response, line);
   const id = randomUUID();
   const tab = new Tab(context, send);
   tabs.set(id, tab);

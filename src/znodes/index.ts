@@ -7,6 +7,7 @@ export { findNodes, type FindQuery, type FoundNode } from './tree/find.js';
 export { holdNode } from './hold.js';
 export type { CheckedWriteOptions } from './transfer/exposure-check.js';
 export { planImport } from './transfer/import.js';
+export { planMissingImport, type MissingImportPlan } from './transfer/import-missing.js';
 export { listChildren, listTree, type ListedNode, type TreeNode } from './tree/list.js';
 export { planQuotaRemoval, planQuotaUpdate, type QuotaChange } from './quota/change-quota.js';
 export { LIMIT_NAMES, type QuotaLimits } from './quota/quota-format.js';
@@ -22,7 +23,7 @@ export type { NodeAction } from './transfer/write-tree-node.js';
 export type { WriteTreeMode, WriteTreeOptions, WriteTreeResult } from './transfer/write-tree-options.js';
 export type { MissingParent } from './transfer/parents.js';
 export { readExport } from './transfer/read-export.js';
-export { readTree } from './transfer/read-tree.js';
+export { readTree, type LiveRecord } from './transfer/read-tree.js';
 export type { TreeRecord } from './transfer/record-format.js';
 export {
   checkExists,
@@ -34,7 +35,7 @@ export {
 } from './tree/plan-removal.js';
 export { ApplicationCheck } from './tree/application-check.js';
 export { readStat } from './tree/removal-guard.js';
-export { checkVersion } from './tree/revision.js';
+export { checkVersion, findChange } from './tree/revision.js';
 export {
   planMatchRemoval,
   type KeepReason,

@@ -1,9 +1,12 @@
 // Compares the web UI with fixed goals, in a browser that is already running.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, statSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { OPEN_ACL, openSession } from '../../dist/zookeeper/index.js';
-import { against, compareSeveral } from './measure.js';
+import { fill } from './backup.js';
+import { against, compareSeveral, peakMegabytes } from './measure.js';
 
 const CHILDREN = 300_000;
 const SCROLL = `(async () => {
@@ -16,11 +19,70 @@ const SCROLL = `(async () => {
   return longest;
 })()`;
 
-export const uiBenches = ({ ensemble: { up, remove, name }, rounds, zkdScript }) => ({
+async function launchBrowser() {
+  const { chromium } = await import('playwright-core');
+  return chromium.launch({ executablePath: '/usr/bin/chromium-headless-shell' });
+}
+
+const startUi = (zkdScript, name) =>
+  spawn(process.execPath, [zkdScript, 'ui', '--cluster', name], { env: { ...process.env, NODE_EXTRA_CA_CERTS: '' } });
+
+/** Returns a size from the status of a running process, such as VmRSS. */
+function readMegabytes({ pid }, field) {
+  const [, kilobytes] = new RegExp(`${field}:\\s+(\\d+)`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
+  return Number(kilobytes) / 1024;
+}
+
+/** Exports /tree with a new web UI. Returns the duration, and the peak memory of zkd's process. */
+async function exportInBrowser(browser, child) {
+  const page = await browser.newPage();
+  try {
+    const url = new URL(String(await once(child.stdout, 'data')));
+    await page.goto(url.href);
+    await page.goto(`${url.origin}/#/znodes?path=/tree`);
+    await page.getByRole('button', { name: 'Export', exact: true }).click();
+    const startedAt = performance.now();
+    await page.waitForEvent('download', { timeout: 600_000 });
+    return { ms: performance.now() - startedAt, megabytes: readMegabytes(child, 'VmHWM') };
+  } finally {
+    child.kill();
+    await page.close();
+  }
+}
+
+export const uiBenches = ({ ensemble: { up, remove, name }, rounds, nodes, zkdScript }) => ({
+  async 'ui-export'() {
+    const count = nodes(100_000);
+    const folder = mkdtempSync(join(tmpdir(), 'zkd-bench.'));
+    const command = [zkdScript, 'znode', 'export', '/tree', join(folder, 'export'), '--cluster', name, '--quiet'];
+    const browser = await launchBrowser();
+    try {
+      await up('--heap', '512m');
+      await fill('127.0.0.1:24181', count);
+      return await compareSeveral({
+        comparisons: [
+          { name: `ui, export of ${count} znodes`, baseline: 'znode export' },
+          { name: `ui, export of ${count} znodes, most memory`, baseline: 'znode export', goal: 2, unit: 'MB' },
+        ],
+        rounds: rounds(3),
+        isWarm: true,
+        async measure() {
+          const startedAt = performance.now();
+          const commandMegabytes = await peakMegabytes(folder, command);
+          const commandMs = performance.now() - startedAt;
+          const { ms, megabytes } = await exportInBrowser(browser, startUi(zkdScript, name));
+          return [commandMs, ms, commandMegabytes, megabytes];
+        },
+      });
+    } finally {
+      await browser.close();
+      await remove();
+      rmSync(folder, { recursive: true });
+    }
+  },
   async ui() {
     await up('--heap', '512m');
-    const { chromium } = await import('playwright-core');
-    const browser = await chromium.launch({ executablePath: '/usr/bin/chromium-headless-shell' });
+    const browser = await launchBrowser();
     const page = await browser.newPage();
     const session = await openSession({ servers: [{ host: '127.0.0.1', port: 24181 }] });
     let child;
@@ -33,14 +95,12 @@ export const uiBenches = ({ ensemble: { up, remove, name }, rounds, zkdScript })
     }
     async function start() {
       child?.kill();
-      child = spawn(process.execPath, [zkdScript, 'ui', '--cluster', name], {
-        env: { ...process.env, NODE_EXTRA_CA_CERTS: '' },
-      });
+      child = startUi(zkdScript, name);
       await page.goto(String(await once(child.stdout, 'data')));
     }
     async function memoryAfterReloads() {
       for (let count = 0; count < 200; count += 1) await timeUntil('Versions', () => page.reload());
-      return Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))[1]) / 1024;
+      return readMegabytes(child, 'VmRSS');
     }
     try {
       const figures = [await against('ui, first view', 1000, rounds(5), () => timeUntil('Member 1', start))];

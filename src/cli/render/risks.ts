@@ -12,6 +12,7 @@ const EXPOSURE_CAUSES: Readonly<Record<ExposureCause, string>> = {
   'earlier-acl': 'the earlier ACL is open',
   'was-closed': 'the znode or a parent was closed at that time, and it is open now',
   'may-have-been-closed': 'zkd cannot know whether the znode was closed at that time, and it is open now',
+  'opened-since-preview': 'the ACL that protected the znode at the preview has been opened',
 };
 
 function describeLockOut(admins: readonly AclEntry[]): string {

@@ -7,12 +7,13 @@ import type { UiContext } from '../context.js';
 import type { ShownValue } from '../past-changes.js';
 import type { Problem } from '../protocol.js';
 
-/** `change` is the id of a change in the history. */
+/** `change` is the id of a change in the history. `protocol.ts` says how a `file` is sent. */
 export type ChangeRequest =
   | { readonly kind: 'delete'; readonly path: string }
   | { readonly kind: 'copy' | 'move'; readonly path: string; readonly to: string }
   | { readonly kind: 'acl'; readonly path: string; readonly acl: string; readonly recursive: boolean }
-  | { readonly kind: 'revert' | 'restore'; readonly path: string; readonly change: string };
+  | { readonly kind: 'revert' | 'restore'; readonly path: string; readonly change: string }
+  | { readonly kind: 'upload' | 'import'; readonly path: string; readonly file: File | undefined };
 
 export interface PreviewLine {
   readonly sign: '+' | '-' | '~';

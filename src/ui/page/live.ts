@@ -2,6 +2,7 @@
 import { useLayoutEffect, useReducer } from 'preact/hooks';
 import type { DataOf, FeedName, Greeting, Problem, Update } from '../protocol.js';
 import { readToken } from './address.js';
+import { readLines } from './read-lines.js';
 
 export type FeedState<Name extends FeedName> = Omit<Update<DataOf<Name>>, 'key'>;
 
@@ -40,6 +41,7 @@ function setProblem(problem: Problem | undefined): void {
 /**
  * Sends a request, and retries if it fails: Chrome drops requests that connect just as a container starts or stops. A
  * retry cannot apply a write twice, because each write requires either the version that was read or an unused name.
+ * A body is sent as JSON, unless it is a blob.
  */
 export async function post(
   action: string,
@@ -50,7 +52,7 @@ export async function post(
     try {
       const response = await fetch(`/api/${action}`, {
         method: 'POST',
-        body: JSON.stringify(body),
+        body: body instanceof Blob ? body : JSON.stringify(body),
         headers: { authorization: `Bearer ${readToken()}` },
         signal,
       });
@@ -94,15 +96,10 @@ function receive(message: Greeting | Update): void {
 async function listen(signal: AbortSignal, onData: () => void): Promise<Problem> {
   const response = await post('tab', {}, signal);
   if (!(response instanceof Response)) return response;
-  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = '';
-  for (let part = await reader?.read(); part && !part.done; part = await reader?.read()) {
+  await readLines(response, (lines) => {
     onData();
-    const [first = '', ...others] = part.value.split('\n');
-    const lines = [rest + first, ...others];
-    rest = lines.pop() ?? '';
     for (const line of lines) receive(JSON.parse(line) as Greeting | Update);
-  }
+  });
   return unreachableProblem();
 }
 

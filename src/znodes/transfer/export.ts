@@ -2,9 +2,11 @@
 import { ZkdError } from '../../errors.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { accessDeniedError, Failures } from '../tree/failures.js';
-import { isDenied, readTree } from './read-tree.js';
+import { isDenied, readTree, type LiveRecord } from './read-tree.js';
 import { formatEnd, formatHeader, formatRecord } from './record-format.js';
 import { absolutePath } from '../tree/tree-path.js';
+
+type Records = AsyncGenerator<LiveRecord, void, undefined>;
 
 export interface ExportOptions {
   /** Whether to export ephemeral nodes too; by default they are omitted. */
@@ -13,6 +15,8 @@ export interface ExportOptions {
    * Returns the ensemble's latest zxid, or null if it is not known. Called before the first and after the last node.
    */
   readonly readZxid?: () => Promise<string | null>;
+  /** Sees each record before it is written. It may omit subtrees, or end the export with an error. */
+  readonly filter?: (records: Records) => Records;
   readonly signal?: AbortSignal;
 }
 
@@ -37,15 +41,16 @@ const CHUNK_LENGTH = 64 * 1024;
 export async function exportTree(
   session: ZooKeeperSession,
   root: string,
-  write: (text: string) => Promise<void> | void,
-  { ephemerals = false, readZxid = () => Promise.resolve(null), signal }: ExportOptions = {},
+  write: (text: string, nodesSoFar: number) => Promise<void> | void,
+  { ephemerals = false, readZxid = () => Promise.resolve(null), filter, signal }: ExportOptions = {},
 ): Promise<ExportResult> {
   const failures = new Failures();
   let nodes = 0;
   let bytes = 0;
   let newest = 0n;
   let pending = '';
-  const records = readTree(session, root, { ephemerals, signal });
+  const allRecords = readTree(session, root, { ephemerals, signal });
+  const records = filter?.(allRecords) ?? allRecords;
   const firstZxid = await readZxid();
   let record = await records.next();
   pending = `${formatHeader({ root, exportedAt: new Date().toISOString(), firstZxid, ephemerals })}\n`;
@@ -62,14 +67,14 @@ export async function exportTree(
     bytes += data?.length ?? 0;
     pending += `${formatRecord(record.value)}\n`;
     if (pending.length < CHUNK_LENGTH) continue;
-    await write(pending);
+    await write(pending, nodes);
     pending = '';
   }
   // Nodes may come and go during the walk, but without its root the export would be meaningless.
   if (!(await session.exists(root))) throw rootRemovedError(root);
   const newestZxid = nodes > 0 ? `0x${newest.toString(16)}` : null;
   const lastZxid = await readZxid();
-  await write(`${pending}${formatEnd({ nodes, denied: failures.count, newestZxid, lastZxid })}\n`);
+  await write(`${pending}${formatEnd({ nodes, denied: failures.count, newestZxid, lastZxid })}\n`, nodes);
   failures.throwIfAny('read completely', nodes, { root, nodes, bytes });
   return { root, nodes, bytes, firstZxid, lastZxid, newestZxid };
 }

@@ -1,8 +1,13 @@
 /** Reads a tree as records, which can be exported, copied and compared. */
-import { isUnmaskedAcl, readNextSequence, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isUnmaskedAcl, readNextSequence, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { TreeRecord } from './record-format.js';
 import { isReserved, relativePath } from '../tree/tree-path.js';
 import { walk } from '../tree/walk.js';
+
+/** A record that was read from a session, and therefore has the whole stat. */
+export interface LiveRecord extends TreeRecord {
+  readonly stat: Stat | null;
+}
 
 export interface ReadTreeOptions {
   /** Whether to read ephemeral nodes too; by default they are omitted. */
@@ -18,7 +23,7 @@ export async function* readTree(
   session: ZooKeeperSession,
   root: string,
   { ephemerals = false, signal }: ReadTreeOptions = {},
-): AsyncGenerator<TreeRecord, void, undefined> {
+): AsyncGenerator<LiveRecord, void, undefined> {
   const skip = isReserved(root, session) ? undefined : (path: string) => isReserved(path, session);
   const walkOptions = { withData: true, withAcl: true, skip, signal };
   for await (const { path, stat, data, acl } of walk(session, root, walkOptions)) {

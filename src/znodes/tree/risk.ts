@@ -8,9 +8,14 @@ import type { AclEntry } from '../../zookeeper/index.js';
 
 /**
  * Why secret data would become public: it `leaves-parent`, the `earlier-acl` of its znode was open, or it is restored
- * to an open place although that `was-closed`, or `may-have-been-closed`.
+ * to an open place although that `was-closed`, or `may-have-been-closed`, or its target was `opened-since-preview`.
  */
-export type ExposureCause = 'leaves-parent' | 'earlier-acl' | 'was-closed' | 'may-have-been-closed';
+export type ExposureCause =
+  | 'leaves-parent'
+  | 'earlier-acl'
+  | 'was-closed'
+  | 'may-have-been-closed'
+  | 'opened-since-preview';
 
 export type Risk =
   | { readonly kind: 'ephemerals' }

@@ -1,10 +1,10 @@
-/** The dialog that previews and applies a change. It is outside the views, because the change may remove its view. */
-import { render } from 'preact';
+/** The dialog that previews and applies a change. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { escapeLine } from '../../../runtime/text/encode-text.js';
 import type { ChangeRequest } from '../../changes/plan.js';
 import { goTo } from '../address.js';
 import { Alert, Button } from '../components.js';
+import { openDialog } from '../open-dialog.js';
 import { useUnsavedChanges } from '../unsaved.js';
 import { ChangeForm, hasForm } from './change-form.js';
 import { ChangeOutcome, ChangePreview } from './change-preview.js';
@@ -18,6 +18,8 @@ const LABELS: Readonly<Record<ChangeRequest['kind'], { readonly title: string; r
   acl: { title: 'Edit the ACL of', submit: 'Replace' },
   revert: { title: 'Restore an earlier version of', submit: 'Restore' },
   restore: { title: 'Restore the deleted', submit: 'Restore' },
+  upload: { title: 'Upload a file to', submit: 'Replace' },
+  import: { title: 'Import a tree to', submit: 'Import' },
 };
 
 function StepContent({ state }: { readonly state: ChangeState }) {
@@ -75,6 +77,7 @@ function ChangeDialog({ initial, onClosed }: { readonly initial: ChangeRequest; 
     if (step === 'applying' || !confirmDiscard()) return;
     dialog.current?.close();
     if (hasSucceeded && 'to' in request) goTo('znodes', { path: request.to });
+    if (hasSucceeded && request.kind === 'import') goTo('znodes', { path: request.path });
   };
   const cancel = (event: Event): void => {
     event.preventDefault();
@@ -120,10 +123,5 @@ function ChangeDialog({ initial, onClosed }: { readonly initial: ChangeRequest; 
 }
 
 export function openChangeDialog(request: ChangeRequest): void {
-  const container = document.body.appendChild(document.createElement('div'));
-  const remove = (): void => {
-    render(null, container);
-    container.remove();
-  };
-  render(<ChangeDialog initial={request} onClosed={remove} />, container);
+  openDialog((remove) => <ChangeDialog initial={request} onClosed={remove} />);
 }

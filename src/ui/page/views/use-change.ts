@@ -1,6 +1,7 @@
 /** Takes a change through its steps on the server: the preview, and then the application of that plan. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ChangeRequest, AppliedChange, Preview } from '../../changes/plan.js';
+import { MAX_FILE_BYTES } from '../../files.js';
 import type { Problem } from '../../protocol.js';
 import { post, useConnection } from '../live.js';
 
@@ -8,6 +9,12 @@ const PROGRESS_INTERVAL_MS = 500;
 const LOST_RESPONSE: Problem = {
   code: 'gone',
   message: 'The connection to zkd was lost. If a change was running, the terminal of "zkd ui" shows its outcome.',
+  suggestions: [],
+};
+
+const UNREADABLE_FILE: Problem = {
+  code: 'usage',
+  message: 'The browser cannot read the file. If it has changed, choose it again.',
   suggestions: [],
 };
 
@@ -20,6 +27,7 @@ export type ChangeState =
 
 interface Results {
   readonly preview: Preview;
+  readonly 'preview-file': Preview;
   readonly apply: AppliedChange;
   readonly progress: { readonly nodes: number };
 }
@@ -33,6 +41,16 @@ async function send<Action extends keyof Results>(action: Action, body: object):
     (result: Results[Action]) => ({ result }),
     () => ({ problem: LOST_RESPONSE }),
   );
+}
+
+async function requestPreview(request: ChangeRequest, id: string): Promise<Reply<'preview'>> {
+  if (!('file' in request) || !request.file) return send('preview', { ...request, id });
+  const { file, ...fields } = request;
+  const json = JSON.stringify({ ...fields, id, fileName: file.name, fileSize: file.size });
+  // The server rejects a large file by its size, so its content is not sent.
+  const content = file.size > MAX_FILE_BYTES ? '' : await file.arrayBuffer().catch(() => undefined);
+  if (content === undefined) return { problem: UNREADABLE_FILE };
+  return send('preview-file', new Blob([json, '\n', content]));
 }
 
 /** Returns why no change is possible, or undefined. */
@@ -56,7 +74,7 @@ export function useChange() {
     const id = crypto.randomUUID();
     planId.current = id;
     setState({ step: 'planning' });
-    const response = await send('preview', { ...request, id });
+    const response = await requestPreview(request, id);
     if (planId.current !== id) return;
     setState('result' in response ? { step: 'preview', preview: response.result } : { step: 'form', ...response });
   };

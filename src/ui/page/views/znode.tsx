@@ -8,7 +8,7 @@ import { DataPanel, useEncoding } from '../editor/data-panel.js';
 import type { Encoding } from '../editor/encodings.js';
 import type { EditorProps } from '../editor/use-draft.js';
 import { useFeed, useConnection } from '../live.js';
-import { Actions } from './actions.js';
+import { Actions, FileActions, ImportButton } from './actions.js';
 import { Breadcrumbs } from './breadcrumbs.js';
 import { Editor } from './editor.js';
 import { History } from './history.js';
@@ -97,13 +97,22 @@ export function Znode({ path }: { readonly path: string }) {
   const details = useFocusAfterEdit(edit !== undefined);
   const body = (node: ZnodeData | null) => {
     if (edit) return <Editor {...edit} path={path} current={node} onClose={() => setEdit(undefined)} />;
-    if (!node) return <Empty>This znode does not exist. It appears here as soon as it is created.</Empty>;
+    if (!node)
+      return (
+        <>
+          <Empty>This znode does not exist. It appears here as soon as it is created.</Empty>
+          <div class="tools file-tools">
+            <ImportButton path={path} />
+          </div>
+        </>
+      );
     return (
       <div ref={details}>
         <DataPanel node={node} encoding={encoding} onEncoding={setEncoding}>
           {greeting?.mayWrite && <EditButtons node={node} encoding={encoding} onEdit={setEdit} />}
           <Actions path={path} node={node} />
         </DataPanel>
+        <FileActions path={path} node={node} />
         <Metadata path={path} node={node} />
       </div>
     );

@@ -1,0 +1,59 @@
+/** Plans to create the znodes of an export that are missing at a path. */
+import { formatNodeCount } from '../../cli/terminal/node-progress.js';
+import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
+import { formatCount } from '../../runtime/text/plural.js';
+import { cmd, type Advice } from '../../runtime/text/suggestion.js';
+import { planMissingImport, Scratch, type MissingImportPlan } from '../../znodes/index.js';
+import { checkFileSize, checkUnpackedSize, type ChosenFile } from './chosen-file.js';
+import { linesOfWrite } from './lines.js';
+import type { Plan, PlanContext } from './plan.js';
+import { writePlan } from './write-plan.js';
+
+/** Says that nothing is imported if some znodes cannot be written. The command would import the others. */
+function explainFailure(error: unknown, command: Advice): unknown {
+  const isPartial = error instanceof ZkdError && hasCode(error, 'partial');
+  if (!isPartial && !hasReason(error, 'invalid-export')) return error;
+  const message = `The file cannot be imported. ${messageOf(isPartial ? error.cause : error)}`;
+  if (!isPartial) return (error as ZkdError).with({ message });
+  return new ZkdError('refused', message, { suggestions: ['To import the other znodes, use the command:', command] });
+}
+
+/** Returns a warning for each kind of znode in the file that is not written. */
+function describeSkipped({ counts: { kept, changed, leftOut } }: MissingImportPlan): string[] {
+  const warnings: string[] = [];
+  if (kept > 0) {
+    const subject = formatCount(kept, 'existing znode differs', 'existing znodes differ');
+    warnings.push(`${subject} from the file, and will not be changed. Only the command has --mode overwrite`);
+  }
+  if (changed > 0) {
+    const subject = formatCount(changed, 'existing znode looks', 'existing znodes look');
+    warnings.push(`${subject} unfinished, as after an interrupted import. Only the command finishes such znodes`);
+  }
+  if (leftOut > 0) warnings.push(`${formatCount(leftOut, 'ephemeral znode is', 'ephemeral znodes are')} left out`);
+  return warnings;
+}
+
+export async function planFileImport(path: string, file: ChosenFile, context: PlanContext): Promise<Plan> {
+  const { session, signal, defer, warn } = context;
+  const command = cmd`zkd znode import ${file.name} ${path}`;
+  checkFileSize(file, command);
+  await checkUnpackedSize(file, command);
+  const scratch = new Scratch();
+  defer(() => scratch.close());
+  const plan = await planMissingImport(session, file.content, path, { scratch, signal }).catch((error: unknown) => {
+    throw explainFailure(error, command);
+  });
+  for (const warning of describeSkipped(plan)) warn(warning);
+  const count = plan.changeCount > 0 ? plan.changeCount + plan.parents.length : 0;
+  return {
+    summary: count > 0 ? `Create ${formatNodeCount(count)}` : 'No znode of the file is missing',
+    count,
+    lines: count > 0 ? linesOfWrite(plan) : [],
+    notes: [`The file was exported from "${plan.source}". The new znodes get its data and its ACLs.`],
+    command,
+    findRisks: plan.findRisks,
+    async apply() {
+      return `Imported to ${path}: ${formatNodeCount(await writePlan(plan, 'none', context))}`;
+    },
+  };
+}

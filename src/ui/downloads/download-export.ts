@@ -1,0 +1,60 @@
+/**
+ * Sends the export of a tree. The session shows secret data as empty and has no password hashes, so an export with
+ * either would look complete, and be useless. It therefore fails at the first such znode.
+ */
+import { formatNodeCount } from '../../cli/terminal/node-progress.js';
+import { ZkdError } from '../../errors.js';
+import { formatCount } from '../../runtime/text/plural.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { absolutePath, exportTree, isWithin, type LiveRecord } from '../../znodes/index.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { fileNameOf } from '../files.js';
+import { hiddenDataError, isDataHidden } from '../secret-filter.js';
+import type { Download } from './download.js';
+
+type Records = AsyncGenerator<LiveRecord, void, undefined>;
+
+function unreadableError(path: string, part: string): ZkdError {
+  return new ZkdError('denied', `Access control denies reading ${part} of znode "${path}"`, {
+    suggestions: ['Run the command with credentials that have the read and admin permissions'],
+  });
+}
+
+function digestError(path: string): ZkdError {
+  return new ZkdError('refused', `The ACL of "${path}" has a digest entry, and the web UI never sends password hashes`);
+}
+
+/** Yields the records, and throws at the first one that is not as it is stored. */
+async function* requireComplete(records: Records, root: string, session: ZooKeeperSession): Records {
+  let deletedPath: string | undefined;
+  for await (const record of records) {
+    const { data, acl, stat } = record;
+    const path = absolutePath(root, record.path);
+    if (deletedPath !== undefined && isWithin(deletedPath, path)) continue;
+    if (!data || !stat) throw unreadableError(path, 'the data');
+    if (!acl) throw unreadableError(path, 'all of the ACL');
+    if (acl.some(({ scheme }) => scheme === 'digest')) throw digestError(path);
+    if (!isDataHidden({ data, stat })) {
+      yield record;
+      continue;
+    }
+    // The filter also hides the data of a znode that was deleted before its ACL was read.
+    const current = await session.exists(path);
+    if (path === root || current?.czxid === stat.czxid) throw hiddenDataError(path);
+    deletedPath = path;
+  }
+}
+
+export function downloadExport(root: string): Download {
+  const fileName = `${fileNameOf(root)}.jsonl`;
+  return {
+    fileName,
+    command: cmd`zkd znode export ${root} ${fileName}`,
+    async run({ session, readZxid, signal, send }) {
+      const write = (text: string, nodes: number): Promise<void> => send({ text, nodes });
+      const filter = (records: Records): Records => requireComplete(records, root, session);
+      const { nodes, bytes } = await exportTree(session, root, write, { filter, readZxid, signal });
+      return `${formatNodeCount(nodes)}, ${formatCount(bytes, 'byte')} of data`;
+    },
+  };
+}

@@ -1,0 +1,77 @@
+/** Plans an import that only creates missing znodes. Unlike `planImport`, it checks the whole export before a write. */
+import { setImmediate } from 'node:timers/promises';
+import { KIB } from '../../runtime/bytes.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { Spool } from '../spool/spool.js';
+import type { Risk } from '../tree/risk.js';
+import { absolutePath } from '../tree/tree-path.js';
+import { RECORD_CODEC } from './codecs.js';
+import type { ComparedNode, PastTree } from './compare-past.js';
+import { planImport } from './import.js';
+import { readExport } from './read-export.js';
+import type { TreeRecord } from './record-format.js';
+import { planWrites, type PlanOptions, type RevertPlan } from './revert-plan.js';
+import type { WriteCounts } from './write-counts.js';
+import type { WriteTreeOptions } from './write-tree-options.js';
+
+export interface MissingImportPlan extends RevertPlan {
+  /** The path that was exported. */
+  readonly source: string;
+  /** What `planImport` would do with the same file. `changed` counts the znodes that an interrupted run has left. */
+  readonly counts: WriteCounts;
+}
+
+interface DryRun {
+  readonly missing: ReadonlySet<string>;
+  readonly risks: readonly Risk[];
+  readonly counts: WriteCounts;
+}
+
+const CHUNK_BYTES = 64 * KIB;
+
+/** Yields a file in parts, and lets the session send its heartbeats between them. */
+async function* readChunks(file: Buffer, signal: AbortSignal): AsyncGenerator<Buffer, void, undefined> {
+  for (let start = 0; start < file.length; start += CHUNK_BYTES) {
+    await setImmediate(undefined, { signal });
+    yield file.subarray(start, start + CHUNK_BYTES);
+  }
+}
+
+async function runDry(session: ZooKeeperSession, file: Buffer, target: string, signal: AbortSignal): Promise<DryRun> {
+  const plan = planImport(session, readChunks(file, signal), target, {});
+  const risks = [...(await plan.findRisks())];
+  const missing = new Set<string>();
+  const onNode: WriteTreeOptions['onNode'] = (path, action) => {
+    if (action === 'created') missing.add(path);
+  };
+  const onRisk = (risk: Risk): void => void risks.push(risk);
+  const onDangers = (dangers: readonly Risk[]): Promise<void> => Promise.resolve(void risks.push(...dangers));
+  const counts = await plan.write({ mode: 'create', dryRun: true, signal, onNode, onRisk, onDangers });
+  return { missing, risks, counts };
+}
+
+/**
+ * Rejects with `usage` if the export is damaged, and like `writeTree` if a dry run finds a znode that cannot be
+ * written. The plan creates only the znodes that are missing now, and skips those that exist by then.
+ */
+export async function planMissingImport(
+  session: ZooKeeperSession,
+  file: Buffer,
+  target: string,
+  { scratch, signal }: Pick<PlanOptions, 'scratch' | 'signal'>,
+): Promise<MissingImportPlan> {
+  const { header, records } = await readExport(readChunks(file, signal));
+  const stored = new Spool<TreeRecord>(scratch, RECORD_CODEC);
+  for await (const record of records) stored.add(record);
+  const { missing, risks, counts } = await runDry(session, file, target, signal);
+  async function* compare(): AsyncGenerator<ComparedNode, void, undefined> {
+    for await (const record of stored) {
+      const path = absolutePath(target, record.path);
+      const difference = missing.has(path) ? ({ path, kind: 'missing', fields: [] } as const) : undefined;
+      yield { path, past: record, current: undefined, difference };
+    }
+  }
+  const past: PastTree = { readRecords: () => stored[Symbol.asyncIterator](), parents: new Map() };
+  const plan = await planWrites(session, target, { compare, past, mode: 'create' }, { prune: false, scratch, signal });
+  return { ...plan, source: header.root, counts, findRisks: async () => [...risks, ...(await plan.findRisks())] };
+}

@@ -1,0 +1,180 @@
+/** Tests Download, Export, Upload and Import of the web UI, in Chromium and on a real ensemble. */
+// @module-tag chromium
+import { readFile } from 'node:fs/promises';
+import { gzipSync } from 'node:zlib';
+import type { Download, Page } from 'playwright-core';
+import { beforeAll, expect, it } from 'vitest';
+import { MAX_FILE_BYTES } from '../../../src/ui/files.js';
+import { createNode } from '../../../src/znodes/index.js';
+import { openSession, parseAcl, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { useEnsembles, type Cluster } from '../../support/scenario.js';
+import { expectAccessible, openUi, press, see, showView, startUi } from '../../support/web-ui.js';
+import { zkd } from '../../support/zkd.js';
+
+const ensembles = useEnsembles();
+const CREDENTIAL = 'files:example';
+const BINARY = Buffer.from(Array.from({ length: 256 }, (_, index) => index));
+let cluster: Cluster;
+let session: ZooKeeperSession;
+
+beforeAll(async () => {
+  ({ cluster } = await ensembles.share(1));
+  const { servers } = parseConnectString(cluster.connect);
+  session = await openSession({ servers, auth: [{ scheme: 'digest', credential: CREDENTIAL }] });
+  ensembles.defer(() => session.close());
+});
+
+const put = (path: string, data: Buffer | string, acl = 'world:anyone:cdrwa') =>
+  createNode(session, { path, data: Buffer.from(data), acl: parseAcl(acl), parents: true });
+
+const open = (path: string, ...flags: string[]): Promise<Page> =>
+  openUi(['ui', '--cluster', cluster.name, ...flags], `znodes?path=${path}`, { ZKD_AUTH: `digest:${CREDENTIAL}` });
+
+const inDialog = (page: Page, name: string): Promise<void> =>
+  page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
+
+async function save(page: Page, button: string): Promise<{ name: string; path: string; buffer: Buffer }> {
+  const [download] = await Promise.all([page.waitForEvent('download'), press(page, button)]);
+  const path = await download.path();
+  return { name: download.suggestedFilename(), path, buffer: await readFile(path) };
+}
+
+function recordDownloads(page: Page): Download[] {
+  const downloads: Download[] = [];
+  page.on('download', (download) => downloads.push(download));
+  return downloads;
+}
+
+async function choose(page: Page, button: string, name: string, buffer: Buffer): Promise<void> {
+  await press(page, button);
+  await page.getByLabel('File', { exact: true }).setInputFiles({ name, buffer, mimeType: 'application/octet-stream' });
+}
+
+it('exports a tree, and imports it elsewhere without a difference', async () => {
+  await put('/shop/binary', BINARY);
+  await put('/shop/größe 日本語/ключ', 'Grüße \u2028 🌍\r\n', 'world:anyone:r,ip:10.0.0.0/8:cdrwa');
+  await put('/shop/sealed', '');
+  await put('/shop/sealed/child', 'below a parent that forbids children');
+  await session.setAcl('/shop/sealed', parseAcl('world:anyone:ra'));
+  await put('/shop/by-address', 'for every address', 'ip:0.0.0.0/0:cdrwa');
+  const page = await open('/shop', '--write', '--show-secrets');
+  const file = await save(page, 'Export');
+  expect(file.name).toBe('shop.jsonl');
+  await see(page, /7 znodes[^]*zkd znode export \/shop shop.jsonl --cluster/);
+  await expectAccessible(page);
+  await press(page, 'Close');
+
+  await choose(page, 'Import', file.name, file.buffer);
+  await page.getByRole('textbox', { name: 'Path' }).fill('/elsewhere/shop');
+  await expectAccessible(page);
+  await press(page, 'Preview');
+  await see(page, /Create 8 znodes[^]*zkd znode import shop.jsonl \/elsewhere\/shop --cluster/);
+  expect(await session.exists('/elsewhere')).toBeNull();
+  await inDialog(page, 'Import');
+  await see(page, 'Imported to /elsewhere/shop: 8 znodes');
+
+  const run = (...args: string[]) => zkd(['znode', ...args, '--cluster', cluster.name]);
+  expect(await run('diff', '/shop', '/elsewhere/shop')).toMatchObject({ exitCode: 0 });
+  expect(await run('import', file.path, '/by-command')).toMatchObject({ exitCode: 0 });
+  expect(await run('diff', '/shop', '/by-command')).toMatchObject({ exitCode: 0 });
+});
+
+it('saves no file with hidden data or a digest entry, and sends neither to the browser', async () => {
+  // The failure comes after the first parts of the file have been sent.
+  for (let index = 0; index < 5; index += 1) await put(`/hidden/a-${index}`, 'x'.repeat(50_000));
+  await put('/hidden/vault', '', 'ip:0.0.0.0/0:cdrwa');
+  await put('/hidden/vault/key', 'the secret');
+  await put('/hashed', 'public', 'world:anyone:r,auth::cdrwa');
+  const page = await open('/hidden');
+  const downloads = recordDownloads(page);
+  const received: string[] = [];
+  await page.route('**/api/download', async (route) => {
+    const response = await route.fetch();
+    received.push(await response.text());
+    await route.fulfill({ response });
+  });
+  const expectFailure = async (path: string, button: string, text: RegExp): Promise<void> => {
+    await showView(page, `znodes?path=${path}`);
+    await see(page, `zkd znode get ${path} --pretty`);
+    await press(page, button);
+    await see(page, text);
+    await expectAccessible(page);
+    await press(page, 'Close');
+  };
+  await expectFailure('/hidden', 'Export', /No file was saved.*vault\/key" is hidden[^]*zkd znode export \/hidden /);
+  await expectFailure('/hidden/vault/key', 'Download', /No file was saved.*is hidden[^]*zkd znode get .* > key/);
+  await expectFailure('/hashed', 'Export', /No file was saved.*has a digest entry/);
+  expect(downloads).toEqual([]);
+  expect(received[0]).toContain('xxxx');
+  const hash = (await session.getAcl('/hashed')).acl[1]?.id ?? '';
+  for (const secret of ['the secret', btoa('the secret'), hash]) expect(received.join()).not.toContain(secret);
+});
+
+it('saves no file after a broken transfer', async () => {
+  await put('/broken', 'data');
+  const page = await open('/broken');
+  const downloads = recordDownloads(page);
+  await page.route('**/api/download', async (route) => {
+    const text = await (await route.fetch()).text();
+    await route.fulfill({ body: text.slice(0, text.indexOf('{"fileName"')) });
+  });
+  await press(page, 'Export');
+  await see(page, /No file was saved. The connection to zkd was lost[^]*zkd znode export \/broken/);
+  expect(downloads).toEqual([]);
+});
+
+it('ends the request of an export that is cancelled', async () => {
+  await put('/cancelled', 'data');
+  const page = await open('/cancelled');
+  const requested = new Promise((resolve) => void page.route('**/api/download', resolve));
+  await press(page, 'Export');
+  await requested;
+  await see(page, '0 znodes read so far');
+  const [failed] = await Promise.all([page.waitForEvent('requestfailed'), press(page, 'Cancel')]);
+  expect(failed.url()).toContain('/api/download');
+});
+
+it('sends no file without the token', async () => {
+  const url = await startUi(['ui', '--cluster', cluster.name]);
+  const body = JSON.stringify({ kind: 'export', path: '/' });
+  const response = await fetch(`${url.origin}/api/download?${url.hash.slice(1)}`, { method: 'POST', body });
+  expect(response.status).toBe(403);
+});
+
+it('downloads and uploads gzip data byte for byte', async () => {
+  const stored = gzipSync('stored text');
+  await put('/packed.gz', stored);
+  const page = await open('/packed.gz', '--write');
+  expect(await save(page, 'Download')).toMatchObject({ name: 'packed.gz', buffer: stored });
+  await press(page, 'Close');
+  for (const content of [gzipSync('other text', { level: 1 }), BINARY]) {
+    await choose(page, 'Upload', 'new data', content);
+    await press(page, 'Preview');
+    await see(
+      page,
+      new RegExp(`with the file's ${content.length} bytes[^]*zkd znode set /packed.gz --file 'new data'`),
+    );
+    // The file stays selected.
+    await press(page, 'Back');
+    await press(page, 'Preview');
+    await press(page, 'Replace');
+    await see(page, `Uploaded ${content.length} bytes`);
+    await press(page, 'Close');
+    expect((await session.get('/packed.gz')).data).toEqual(content);
+  }
+});
+
+it('rejects a file above the limit without sending it, and names the command', async () => {
+  const page = await open('/absent', '--write');
+  await press(page, 'Import');
+  await page.evaluate(`{
+    const selection = new DataTransfer();
+    selection.items.add(new File([new Uint8Array(${MAX_FILE_BYTES + 1})], 'large.jsonl'));
+    const input = document.querySelector('[type=file]');
+    input.files = selection.files;
+    input.dispatchEvent(new Event('input'));
+  }`);
+  const [request] = await Promise.all([page.waitForRequest('**/api/preview-file'), press(page, 'Preview')]);
+  await see(page, /limit of 64 MB[^]*zkd znode import large.jsonl \/absent --cluster/);
+  expect(Number(await request.headerValue('content-length'))).toBeLessThan(1000);
+});

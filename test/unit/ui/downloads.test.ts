@@ -1,0 +1,136 @@
+/** The files that the web UI sends to the browser, from an in-memory ZooKeeper. */
+import { gzipSync } from 'node:zlib';
+import { beforeEach, describe, expect, it } from 'vitest';
+import type { Suggestion } from '../../../src/runtime/text/suggestion.js';
+import type { UiContext } from '../../../src/ui/context.js';
+import type { DownloadMessage, DownloadRequest } from '../../../src/ui/downloads/download.js';
+import { selectDownload, sendDownload } from '../../../src/ui/downloads/send-download.js';
+import { fileNameOf } from '../../../src/ui/files.js';
+import { withSecretFilter } from '../../../src/ui/secret-filter.js';
+import { digestId, parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { createConfigurationWorld } from '../../support/worlds/configuration-world.js';
+
+const OPS = digestId('ops:password');
+const CLOSED = parseAcl(`digest:${OPS}:cdrwa`);
+const EXPORT = { kind: 'export', path: '/app' } as const;
+
+let world: Awaited<ReturnType<typeof createConfigurationWorld>>;
+let sessions: ZooKeeperSession[];
+
+beforeEach(async () => {
+  world = await createConfigurationWorld({ auth: [{ scheme: 'digest', credential: 'ops:password' }] });
+  sessions = [];
+  for (const path of ['/app', '/app/a', '/app/b']) world.server.put(path, { data: `data of ${path}` });
+});
+
+async function download(request: DownloadRequest, { showsSecrets = false, cancelsAtFirstPart = false } = {}) {
+  const connect = async () => {
+    const session = await world.open();
+    sessions.push(session);
+    return { session, connection: { readZxid: async () => null } };
+  };
+  const context = withSecretFilter({
+    showsSecrets,
+    connect,
+    stopSignal: new AbortController().signal,
+    renderSuggestions: (suggestions: readonly Suggestion[]) => suggestions.map(String),
+  } as unknown as UiContext);
+  const messages: DownloadMessage[] = [];
+  const closed = new AbortController();
+  const send = async (message: DownloadMessage): Promise<void> => {
+    messages.push(message);
+    if (cancelsAtFirstPart && 'text' in message) closed.abort();
+  };
+  await sendDownload(selectDownload({ ...request }), context, { send, signal: closed.signal });
+  const text = messages.map((message) => ('text' in message ? message.text : '')).join('');
+  return { messages, text, last: messages.at(-1), all: JSON.stringify(messages) };
+}
+
+const pathsIn = (text: string): string[] => Array.from(text.matchAll(/^{"path":"(.*?)"/gm), ([, path = '']) => path);
+const problemWith = (text: string) => ({ problem: { message: expect.stringContaining(text) as string } });
+
+describe('a download', () => {
+  it('sends compressed data as it is stored, and names its command', async () => {
+    const data = gzipSync('text');
+    await world.session.set('/app/a', data);
+    const { messages } = await download({ kind: 'data', path: '/app/a' });
+    expect(messages).toEqual([
+      { command: 'zkd znode get /app/a > a' },
+      { base64: data.toString('base64') },
+      { fileName: 'a', summary: `${data.length} bytes` },
+    ]);
+  });
+
+  it('sends data below a closed parent only with --show-secrets', async () => {
+    await world.session.setAcl('/app', CLOSED);
+    const request = { kind: 'data', path: '/app/a' } as const;
+    expect((await download(request)).messages).toMatchObject([{}, problemWith('"/app/a" is hidden')]);
+    expect((await download(request, { showsSecrets: true })).last).toMatchObject({ fileName: 'a' });
+  });
+});
+
+describe('an export', () => {
+  it('ends with the name of its file, and closes its session', async () => {
+    const { messages, text, last } = await download(EXPORT);
+    expect(messages[0]).toEqual({ command: 'zkd znode export /app app.jsonl' });
+    expect(pathsIn(text)).toEqual(['/', '/a', '/b']);
+    expect(last).toEqual({ fileName: 'app.jsonl', summary: '3 znodes, 40 bytes of data' });
+    expect(sessions.map(({ state }) => state)).toEqual(['closed']);
+  });
+
+  it('fails if an ancestor outside of the tree hides its data', async () => {
+    await world.session.setAcl('/app', CLOSED);
+    const { last, all } = await download({ kind: 'export', path: '/app/a' });
+    expect(last).toMatchObject(problemWith('"/app/a" is hidden'));
+    expect(all).not.toContain('data of /app');
+  });
+
+  it.each([false, true])('fails on a digest entry of a public znode (--show-secrets: %s)', async (showsSecrets) => {
+    await world.session.setAcl('/app/b', [...parseAcl('world:anyone:r'), ...CLOSED]);
+    const { last, all } = await download(EXPORT, { showsSecrets });
+    expect(last).toMatchObject(problemWith('The ACL of "/app/b" has a digest entry'));
+    expect(all).not.toContain(OPS);
+  });
+
+  it('fails on a znode that it may not read', async () => {
+    await world.session.setAcl('/app/b', parseAcl(`digest:${digestId('other:password')}:cdrwa`));
+    const { last } = await download(EXPORT, { showsSecrets: true });
+    expect(last).toMatchObject(problemWith('denies reading the data of znode "/app/b"'));
+  });
+
+  it('is not stopped by a closed ephemeral znode, which it leaves out', async () => {
+    await world.session.create('/app/lock', Buffer.from('owner'), { mode: 'ephemeral', acl: CLOSED });
+    expect((await download(EXPORT)).last).toMatchObject({ fileName: 'app.jsonl' });
+  });
+
+  it('leaves out a znode that is deleted between the read of its data and the check for secrets', async () => {
+    let aclReads = 0;
+    world.server.onRequest = ({ method, path }) => {
+      if (method !== 'getAcl' || path !== '/app/a') return;
+      aclReads += 1;
+      if (aclReads === 2) world.server.remove('/app/a');
+    };
+    const { text, last } = await download(EXPORT);
+    expect(aclReads).toBe(2);
+    expect(pathsIn(text)).toEqual(['/', '/b']);
+    expect(last).toMatchObject({ fileName: 'app.jsonl' });
+  });
+
+  it('stops reading when the browser closes the connection', async () => {
+    for (let index = 0; index < 200; index += 1) world.server.put(`/app/a/${index}`, { data: 'x'.repeat(10_000) });
+    const { text, last } = await download(EXPORT, { cancelsAtFirstPart: true });
+    expect(pathsIn(text).length).toBeLessThan(100);
+    expect(last).toHaveProperty('problem');
+    expect(sessions.map(({ state }) => state)).toEqual(['closed']);
+  });
+});
+
+it.each([
+  ['/', 'root'],
+  ['/app/größe.json', 'größe.json'],
+  ['/-rf', '_rf'],
+  ['/.profile', '_profile'],
+  ['/a b;$(c)', 'a_b___c_'],
+])('names the file of %s "%s"', (path, name) => {
+  expect(fileNameOf(path)).toBe(name);
+});
