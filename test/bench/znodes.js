@@ -82,7 +82,7 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
           { name: `${name}, ${count} znodes`, baseline: 'kazoo, one request after the other', goal },
           { name: `${name}, ${count} znodes`, baseline: 'kazoo, 500 requests in flight', goal: 1 },
         ],
-        rounds: rounds(1),
+        rounds: rounds(3),
         // Creating the tree has warmed up the servers, and a round takes long.
         isWarm: true,
         async measure() {
