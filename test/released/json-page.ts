@@ -52,6 +52,36 @@ both streams are the same file or pipe, as with \`2>&1\`. [Exit codes](exit-code
 zkd cannot see a \`2>&1\` after \`docker run\`, \`docker exec\` or ssh, because they give it two separate streams.
 The merged output then also has the message, and is not valid JSON, so parse only stdout.`;
 
+const MEANINGS = `## Meanings
+
+### The health of a member
+
+These fields of \`cluster status\` are null if zkd has not checked them, or cannot know.
+
+| Field | True if |
+| --- | --- |
+| \`serves\` | The member accepts clients. |
+| \`inSync\` | The leader has just committed a write through the member. |
+| \`sameData\` | The member has the same data as the majority. |
+
+### The owner of a session
+
+| \`certainty\` | Meaning |
+| --- | --- |
+| \`exact\` | The container or pod had the connection's address when the connection was made. |
+| \`shared-namespace\` | The same, but other containers share that address. |
+| \`gateway\` | The client is a process on the engine's host, or uses a published port. |
+| \`declared\` | The only evidence is the client's own information, for example behind a proxy. |
+| \`unknown\` | None of these applies. |
+
+### Failed Kerberos logins
+
+| Exit code | \`error.details.problem\` |
+| --- | --- |
+| 11 | \`no-ticket\`, \`ticket-expired\`, \`unknown-client\`, \`unknown-server\`, \`outdated-keytab\`, \`no-realm\`, \`clock-skew\`, \`ticket-rejected\`, \`no-kerberos\`, \`other\` |
+| 6 | \`kdc-unavailable\` |
+| 1 | \`no-library\`, \`no-binding\` |`;
+
 const inCell = (text: string): string => text.replaceAll('|', '\\|');
 const fieldsOf = (fields: Fields): string =>
   Object.entries(fields)
@@ -98,5 +128,6 @@ export function jsonPage({ results, lines, details, objects, values }: Shapes): 
     table(['Name', 'Fields'], rowsOf(objects)),
     '## Values',
     table(['Name', 'Strings'], lists),
+    MEANINGS,
   ].join('\n\n')}\n`;
 }
