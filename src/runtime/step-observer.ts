@@ -11,6 +11,8 @@ export interface StepSummary {
   readonly below?: readonly string[];
   /** Whether a terminal removes the step from its list after a success. */
   readonly isTransient?: boolean;
+  /** Whether the operation continues after a failure, and reports it itself. The step is then not shown as failed. */
+  readonly isOptional?: boolean;
 }
 
 /** Receives the progress of long operations: modules report it, and commands display it. */

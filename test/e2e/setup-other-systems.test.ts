@@ -16,6 +16,7 @@ const WITHOUT_PROC = ['unshare', '--mount', 'sh', '-c', 'mount -t tmpfs none /pr
 /** The programs that the launcher above, bin/setup and the shims use. bash is not among them. */
 const PROGRAMS = ['unshare', 'mount', 'sh', 'dirname', 'rm', 'mkdir', 'ln', 'sleep'];
 const AS_MAC = pretend('process', 'platform', 'darwin');
+const DNS_ERROR = 'dial tcp: lookup registry.invalid: no such host';
 const RATE_LIMIT = 'toomanyrequests: You have reached your unauthenticated pull rate limit.';
 
 /** Makes the timers of bin/setup run 100 times as fast. */
@@ -151,6 +152,14 @@ mkdir -p node_modules dist`,
     expect(await sandbox.calls()).toEqual(['docker pull -- zookeeper:3.9']);
   });
 
+  it("fails with the engine's reason if the registry is unreachable", async () => {
+    const { sandbox, start } = await createMac();
+    await openPullingEngine(sandbox.socket, { pull: () => [{ error: DNS_ERROR }] });
+    const { exitCode, stderr } = await start();
+    expect(exitCode).toBe(5);
+    expect(stderr).toContain(`zookeeper:3.9 cannot be pulled: ${DNS_ERROR}`);
+  });
+
   it('reports a connection that the engine closes during a pull', async () => {
     const { sandbox, start } = await createMac();
     await openPullingEngine(sandbox.socket, { cutsPull: true });
@@ -214,11 +223,12 @@ mkdir -p node_modules dist`,
   });
 });
 
-it('bin/setup on Debian builds all images after one failed pull', async () => {
+it('bin/setup on Debian builds all images after one failed pull, which it reports once', async () => {
   const sandbox = await createDebian();
-  const engine = await openPullingEngine(sandbox.socket, { pull: () => [{ error: 'no such host' }] });
+  const engine = await openPullingEngine(sandbox.socket, { pull: () => [{ error: DNS_ERROR }] });
   const result = await sandbox.setup(QUICKSTART, { ZKD_IMAGE_SOURCE: undefined });
   expect(result).toMatchObject({ exitCode: 0, stderr: '' });
+  expect(result.stdout.match(/cannot be pulled.*/g)).toEqual(['cannot be pulled: the registry is unreachable']);
   expect(result.stdout).toContain('building zkd/zookeeper:3.9 zkd/zookeeper:3.8 from Debian packages');
   expect(engine.pulls).toEqual(['zookeeper:3.9']);
 });

@@ -15,6 +15,8 @@ const HEARTBEAT_INTERVAL_MS = 10_000;
 const PROGRESS_INTERVAL_MS = process.stdout.isTTY ? 2000 : Infinity;
 const NEEDS_LOGIN =
   /toomanyrequests|too many requests|rate limit|unauthorized|authentication required|denied|no basic auth/i;
+/** Matches the engine's errors for a registry that it cannot reach. src/engine/images/image-choice.ts has a copy. */
+const UNREACHABLE_REGISTRY = /dial tcp|no such host|while waiting for connection/i;
 
 /**
  * Pulls an image and prints the progress, also while the registry is silent.
@@ -55,6 +57,8 @@ export async function pull(runner, host, image, { canBuild }) {
     await pullWithProgress(host, image, canBuild ? START_TIMEOUT_MS : undefined);
   } catch (error) {
     const reason = messageOf(error);
+    // The set-up then builds the image, so the details of a network error would only distract.
+    if (canBuild && UNREACHABLE_REGISTRY.test(reason)) throw pullFailed(image, 'the registry is unreachable');
     if (!NEEDS_LOGIN.test(reason) || !hasProgram('docker')) throw pullFailed(image, reason);
     await pullWithLogin(runner, image);
   }

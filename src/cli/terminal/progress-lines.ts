@@ -17,7 +17,7 @@ export interface ProgressLines {
   started(step: LoggedStep): string | undefined;
   running(step: LoggedStep): string;
   done(step: LoggedStep): string | undefined;
-  failed(step: LoggedStep): string;
+  failed(step: LoggedStep): string | undefined;
 }
 
 /** Prints a line at the start and at the end of every step. */
@@ -42,7 +42,10 @@ export function summaryLines(): ProgressLines {
     },
     running: (step) => `Still ${asActivity(withoutDetails(titleOf(step)))} ${formatDetails(step)}`,
     done: () => undefined,
-    failed: (step) => `Failed while ${asActivity(titleOf(step))} ${formatDetails(step)}`,
+    failed(step) {
+      if (step.isOptional) return undefined;
+      return `Failed while ${asActivity(titleOf(step))} ${formatDetails(step)}`;
+    },
   };
 }
 

@@ -38,6 +38,7 @@ export const SILENT_PROGRESS: Progress = {
 interface Step {
   readonly title: string;
   readonly isTransient: boolean;
+  readonly isOptional: boolean;
   readonly startedAt: number;
   outcome: 'running' | 'done' | 'failed' | 'stopped';
   note: string;
@@ -127,6 +128,10 @@ export async function createLiveProgress(stream: OutputStream, style: Style, isV
   const hide = (): void => {
     if (!isClosed && steps.size > 0) redraw.clear();
   };
+  const remove = (step: string): void => {
+    hide();
+    steps.delete(step);
+  };
   const timer = setInterval(() => {
     frame += 1;
     render();
@@ -137,10 +142,11 @@ export async function createLiveProgress(stream: OutputStream, style: Style, isV
       if (isClosed) return;
       const title = isVerbose ? step : (summary?.title ?? step);
       const isTransient = !isVerbose && summary?.isTransient === true;
+      const isOptional = !isVerbose && summary?.isOptional === true;
       const running = { startedAt: performance.now(), outcome: 'running', note: '', tookMs: 0 } as const;
       for (const name of summary?.below ?? [])
-        if (!steps.has(name)) steps.set(name, { ...running, title: name, isTransient: false });
-      steps.set(step, { ...running, title, isTransient });
+        if (!steps.has(name)) steps.set(name, { ...running, title: name, isTransient: false, isOptional: false });
+      steps.set(step, { ...running, title, isTransient, isOptional });
       render();
     },
     end(step, outcome, note = '') {
@@ -149,16 +155,14 @@ export async function createLiveProgress(stream: OutputStream, style: Style, isV
       finishStep(current, outcome);
       current.note = note;
       if (current.isTransient && outcome === 'done') steps.delete(step);
+      if (current.isOptional && outcome === 'failed') remove(step);
       render();
     },
     update(step, note) {
       const current = steps.get(step);
       if (current) current.note = note;
     },
-    remove(step) {
-      hide();
-      steps.delete(step);
-    },
+    remove,
     hide,
     printLine(line) {
       hide();

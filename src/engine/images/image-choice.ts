@@ -71,7 +71,7 @@ export async function chooseImage(engine: Engine, request: ImageRequest): Promis
   }
   if (fallback) {
     const used = fallback.reference;
-    request.observer.warn(`Image ${reference} is not available (${reasonOf(failure)}); using ${used} instead`);
+    request.observer.warn(`Image ${reference} is not available (${summarizeReason(failure)}); using ${used} instead`);
     return { wanted: reference, used, id: fallback.id };
   }
   throw new ZkdError('engine-unavailable', `Image "${reference}" is not available: ${reasonOf(failure)}`, {
@@ -112,6 +112,15 @@ function reasonOf(failure: unknown): string {
   return typeof engineMessage === 'string' ? engineMessage : messageOf(failure);
 }
 
+/** Matches the engine's errors for a registry that it cannot reach. bin/lib/setup/pull.js has a copy. */
+const UNREACHABLE_REGISTRY = /dial tcp|no such host|while waiting for connection/i;
+
+/** Returns the reason for a warning. Only a network error is shortened, because others can include advice. */
+function summarizeReason(failure: unknown): string {
+  const reason = reasonOf(failure);
+  return UNREACHABLE_REGISTRY.test(reason) ? 'registry unreachable' : reason;
+}
+
 /** Pulls the image, and reports that as a step. Returns the error if the pull fails. */
 async function pull(
   engine: Engine,
@@ -128,6 +137,8 @@ async function pull(
   };
   return step({ observer, signal }, stepName, () => tryPull(engine, request), {
     isSuccess: (failure) => failure === undefined,
-    note: (failure) => (failure !== undefined && fallback ? `falling back to ${fallback.reference}` : undefined),
+    isOptional: request.hasFallback,
+    // Without a fallback, the error of the command has the reason.
+    note: (failure) => (failure !== undefined && fallback ? reasonOf(failure) : undefined),
   });
 }

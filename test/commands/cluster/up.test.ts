@@ -231,6 +231,29 @@ describe('cluster up', () => {
     expect(stderr).toContain('no such host');
   });
 
+  describe('without a registry, but with an image that the set-up has built', () => {
+    const WARNING =
+      'Warning: Image zookeeper:3.9 is not available (registry unreachable); using zkd/zookeeper:3.9 instead';
+    beforeEach(() => {
+      world.engine.removeImages();
+      world.engine.addImage('zkd/zookeeper:3.9', { labels: { 'zkd.zookeeper.version': '3.9.6' } });
+    });
+
+    it('reports the failed pull in one line', async () => {
+      const { exitCode, stderr } = await runCommand('cluster:up', [], world);
+      expect(exitCode).toBe(0);
+      expect(stderr.split('\n').filter((line) => line.includes('zookeeper:3.9'))).toEqual([
+        'Pulling image zookeeper:3.9 ...',
+        WARNING,
+      ]);
+    });
+
+    it("shows the engine's reason with --verbose", async () => {
+      const { stderr } = await runCommand('cluster:up', ['--verbose'], world);
+      expect(stderr).toMatch(/^pull image zookeeper:3\.9: failed .*no such host$/m);
+    });
+  });
+
   it.each([
     ['SIGINT', 130, 'interrupted'],
     ['SIGTERM', 143, 'terminated'],

@@ -84,6 +84,16 @@ it('lists a step below those that it names, even before they have started', () =
   expect(seen()).toEqual(['✓ create network', '- create member 1', '- create member 2']);
 });
 
+it('erases an optional step only if it fails', () => {
+  progress.start('pull a', { isOptional: true });
+  progress.end('pull a', 'failed', 'no such host');
+  progress.printLine('Warning: using b instead');
+  progress.start('pull c', { isOptional: true });
+  progress.end('pull c', 'done');
+  progress.close();
+  expect(seen()).toEqual(['Warning: using b instead', '✓ pull c']);
+});
+
 it('keeps a transient step only if it fails', () => {
   for (const step of ['configure member 1', 'configure member 2']) progress.start(step, { isTransient: true });
   progress.end('configure member 1', 'done');

@@ -125,9 +125,24 @@ describe('an unavailable default image', () => {
     engine.addImage('zookeeper-of-others:9', {});
     const { choice, progressLines } = choose(engine);
     expect(await choice).toMatchObject({ wanted: 'zookeeper:3.9', used: 'zkd/zookeeper:3.10' });
-    expect(progressLines[1]).toMatch(
-      /^warning: Image zookeeper:3\.9 is not available \(.*no such host.*\); using zkd\/zookeeper:3\.10 instead$/,
+    expect(progressLines[1]).toBe(
+      'warning: Image zookeeper:3.9 is not available (registry unreachable); using zkd/zookeeper:3.10 instead',
     );
+  });
+
+  it.each([
+    ['dial tcp: lookup registry.invalid on 10.0.0.2:53: server misbehaving', 'registry unreachable'],
+    ['dial tcp 192.0.2.1:443: connect: network is unreachable', 'registry unreachable'],
+    ['net/http: request canceled while waiting for connection', 'registry unreachable'],
+    ['toomanyrequests: slow down', 'toomanyrequests: slow down'],
+    ['x509: certificate signed by unknown authority', 'x509: certificate signed by unknown authority'],
+  ])('reports "%s" as "%s" if it falls back', async (engineMessage, reason) => {
+    const engine = new FakeEngine();
+    engine.addImage('zkd/zookeeper:3.9', BUILT_IMAGE);
+    engine.onPull = () => engineMessage;
+    const { choice, progressLines } = choose(engine);
+    await choice;
+    expect(progressLines[1]).toContain(`(${reason})`);
   });
 
   it('also falls back with policy "never"', async () => {
