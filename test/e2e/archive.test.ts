@@ -236,8 +236,8 @@ describe('in a read-only container without Node, an ordinary user', () => {
 });
 
 it("the README's lines put the clone's zkd on the PATH, and write only into the home folder", async () => {
-  const quickstart = 'npm run quickstart\n';
-  const lines = findCodeBlock(readManual('README.md'), quickstart).replace(quickstart, '');
+  const block = findCodeBlock(readManual('README.md'), 'npm run quickstart\n');
+  const lines = block.replaceAll(/^npm .*/gm, '');
   const own = await makeFolder('own');
   const { stdout } = await execa('sh', ['-ec', `${lines}\ncommand -v zkd; zkd --version`], {
     cwd: root,

@@ -19,8 +19,8 @@ it('the README works from top to bottom, and prints what it shows', async () => 
   const confirmed = shown.map((step) =>
     step.command.startsWith('zkd znode restore') ? { ...step, command: `${step.command}\ny` } : step,
   );
-  const [, cleanUp = ''] = /When you are done, `([^`]+)`/.exec(page) ?? [];
-  const steps = [...confirmed, { command: cleanUp, shown: [] }];
+  const [, ...cleanUp] = /To delete the service and the ensemble, run `([^`]+)` and `([^`]+)`/.exec(page) ?? [];
+  const steps = [...confirmed, ...cleanUp.map((command) => ({ command, shown: [] }))];
   // Other tests share the engine and the ports, and no image can be pulled.
   const failures = await followSteps(steps, { ZKD_CLUSTER_IMAGE: IMAGE, ZKD_CLIENT_PORT: 'auto', ZKD_CLUSTER: name });
   expect(failures).toEqual([expect.stringMatching(/^zkd doctor: exit 10\n/)]);

@@ -29,7 +29,12 @@ describe('the range of Node for the build', () => {
     expect(versions.filter(canBuildWith)).toEqual(['20.19.0', '22.12.0', '23.0.0', '26.1.0']);
   });
 
-  it.each(['README.md', 'CONTRIBUTING.md', 'docs/installation.md', 'bin/setup'])('is named in %s', async (file) => {
+  it('is summarized in README.md', async () => {
+    const [, older, newer] = /^\^(\d+\.\d+)\.0 \|\| >=(\d+\.\d+)\.0$/.exec(BUILD_RANGE) ?? [];
+    expect(await read('README.md')).toContain(`Node.js ${newer} or later (or ${older})`);
+  });
+
+  it.each(['CONTRIBUTING.md', 'docs/installation.md', 'bin/setup'])('is named in %s', async (file) => {
     expect((await read(file)).replaceAll('\n', ' ')).toContain(describeBuildRange());
   });
 });
