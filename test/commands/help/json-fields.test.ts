@@ -1,36 +1,57 @@
 /** The help lists the fields of a command's JSON document, with the paths that jq needs. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { createCatalogue } from '../../../src/cli/help/catalogue.js';
 import { commandPage } from '../../../src/cli/help/command-page.js';
+import { renderPage, type Block } from '../../../src/cli/help/page.js';
+import { loadStyle } from '../../../src/cli/terminal/style.js';
 import { loadConfig } from '../../support/run-command.js';
 
 const catalogue = createCatalogue(await loadConfig());
+const style = await loadStyle(false);
 
-function listFields(name: string, showsAll: boolean): Record<string, string> {
+function findBlock(name: string, title: string, showsAll: boolean): Block | undefined {
   const command = catalogue.commands.find((candidate) => candidate.name === name);
-  const block = command && commandPage(command, catalogue, { showsAll }).find(({ title }) => title === 'JSON FIELDS');
+  return command && commandPage(command, catalogue, { showsAll }).find((block) => block.title === title);
+}
+
+function listAllFields(name: string): Record<string, string> {
+  const block = findBlock(name, 'JSON FIELDS', true);
   return Object.fromEntries(block && 'rows' in block ? block.rows : []);
 }
 
-it.each([
-  ['cluster up', '.cluster', 'connect'],
-  ['cluster status', '.', 'healthy'],
-  ['containers ls', '.containers[]', 'address'],
-  ['lock inspect', '.lock', 'waiters'],
-  ['leader inspect', '.election', 'leader'],
-  ['znode stat', '.stat', 'version'],
-])('the short help of %s has a few rows, and lists below %s the field %s', (name, path, field) => {
-  const fields = listFields(name, false);
-  expect(fields[path]?.split(', ')).toContain(field);
-  expect(Object.keys(fields).length).toBeLessThanOrEqual(9);
+/** Returns the lines below the heading in the short help, on a terminal with 80 columns. */
+function renderShortFields(name: string): string[] {
+  const block = findBlock(name, 'JSON FIELDS', false);
+  return renderPage(block ? [block] : [], { style, width: 80 }).slice(1);
+}
+
+describe.each([
+  ['cluster up', 'cluster', '.cluster', 'connect'],
+  ['cluster status', 'healthy', '.causes[]', 'cause'],
+  ['containers ls', 'containers', '.containers[]', 'address'],
+  ['lock inspect', 'lock', '.lock', 'waiters'],
+  ['leader inspect', 'election', '.election', 'leader'],
+  ['znode stat', 'stat', '.stat', 'version'],
+])('the help of %s', (name, topField, path, field) => {
+  it(`has one line of top-level fields, such as ${topField}`, () => {
+    const [line = '', ...otherLines] = renderShortFields(name);
+    const fields = line.trim().split(', ');
+    expect(otherLines).toEqual([]);
+    expect(fields).toContain(topField);
+    expect(fields).not.toContain(field);
+  });
+
+  it(`lists the field ${field} below ${path} with --help-all`, () => {
+    expect(listAllFields(name)[path]?.split(', ')).toContain(field);
+  });
 });
 
-it('a field that depends on the arguments is marked', () => {
-  expect(listFields('lock inspect', false)['.']?.split(', ')).toContain('lock?');
+it('--help-all marks a field that depends on the arguments', () => {
+  expect(listAllFields('lock inspect')['.']?.split(', ')).toContain('lock?');
 });
 
 it('the other commands list their fields only with --help-all', () => {
-  expect(listFields('config ls', false)).toEqual({});
-  const withoutFields = catalogue.commands.filter(({ name }) => Object.keys(listFields(name, true)).length === 0);
+  expect(renderShortFields('config ls')).toEqual([]);
+  const withoutFields = catalogue.commands.filter(({ name }) => Object.keys(listAllFields(name)).length === 0);
   expect(withoutFields.map(({ name }) => name)).toEqual(['znode shell']);
 });

@@ -19,7 +19,7 @@ const commands = catalogue.commands.filter(({ isHidden }) => !isHidden);
 const style = await loadStyle(false);
 
 const countLines = (page: Page): number => renderPage(page, { style, width: 80 }).length;
-/** The list of JSON fields is generated, and has its own limit. */
+/** The line of JSON fields is generated, and has its own limit. */
 const lengthOf = (command: CommandHelp): number =>
   countLines(commandPage(command, catalogue, { showsAll: false }).filter(({ title }) => title !== 'JSON FIELDS'));
 

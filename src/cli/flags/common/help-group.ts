@@ -1,6 +1,6 @@
 /** Decides where the help shows a flag. */
 
-/** The `helpGroup` of flags that few users need. The help names them, and only `--help-all` describes them. */
+/** The `helpGroup` of flags that few users need. The help counts them, and only `--help-all` lists them. */
 export const ADVANCED_GROUP = 'ADVANCED';
 
 /** Marks these flags as advanced. */
