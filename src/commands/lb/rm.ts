@@ -31,7 +31,7 @@ export default class LbRm extends ZkdCommand<RmResult> {
   static override changes = true;
   static override summary = 'Remove a load balancer.';
   static override description = `Removes the load balancer's container, which closes its connections. A running load balancer requires --force. The service's containers and their records are not affected.
-If ZKD_CLUSTER or ZKD_CONNECT is set, the name of a service does not select the load balancer of another ZooKeeper that still exists.`;
+To remove only your own load balancer, pass --cluster. With only ZKD_CLUSTER or ZKD_CONNECT, zkd spares the load balancer of another ZooKeeper if it can verify the owner.`;
   static override examples = [
     { description: 'Remove the load balancer of the service web', command: '<%= config.bin %> lb rm web --force' },
     { description: 'Select it by the name of its container', command: '<%= config.bin %> lb rm zkd-lb-web --force' },

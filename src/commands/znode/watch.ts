@@ -15,7 +15,7 @@ export default class ZnodeWatch extends SessionCommand<Streamed> {
   static override summary = 'Print the changes of a znode, or run a command for each change.';
   static override usage = 'znode watch PATH [-- COMMAND...]';
   static override description = `Prints a line for each change until you press Ctrl-C: created, changed, deleted or children. The znode does not have to exist yet.
-With COMMAND, zkd runs it for each change instead. The command gets the new data on stdin, and the variables ZKD_EVENT and ZKD_PATH. If it fails, the watch stops with its exit code.`;
+With COMMAND, zkd runs it for each change instead. The command gets the variables ZKD_EVENT and ZKD_PATH. Its stdin has the new data or, for a children event, the children's names, one per line. If it fails, the watch stops with its exit code.`;
   static override examples = [
     { description: 'Watch a tree', command: '<%= config.bin %> znode watch /app --recursive' },
     {

@@ -92,6 +92,15 @@ it('of a command has its examples and its own flags, and only names the shared o
   expect(stdout).not.toMatch(/--tls-ca|ZKD_PRETTY/);
 });
 
+it('of a command only counts its advanced flags, which --help-all lists', async () => {
+  const { stdout } = await helped('znode', 'watch');
+  expect(stdout).toContain('\nADVANCED FLAGS\n  This command has 2 advanced flags, which --help-all lists.\n\n');
+  expect(stdout).not.toContain('--own-exit-base');
+  const all = await shown('znode', 'watch', '--help-all');
+  const [section = ''] = /^ADVANCED FLAGS\n.*?\n\n/ms.exec(all.stdout) ?? [];
+  expect(section.match(/(?<=^ {2})--\S+/gm)).toEqual(['--own-exit-base', '--result']);
+});
+
 it('of a command ignores its arguments and what follows "--"', async () => {
   const help = await helped('lock', 'run');
   expect(await shown('lock', 'run', '/locks/a', '--wait', '5s', '--help', '--', 'ls', '--help-all')).toEqual(help);
@@ -115,4 +124,16 @@ it('of a command that does not exist fails like an unknown command', async () =>
   const { stdout, exitCode } = await helped('bogus', '--json');
   expect(exitCode).toBe(2);
   expect(JSON.parse(stdout)).toMatchObject({ error: { code: 'usage', message: 'Unknown command: zkd bogus' } });
+});
+
+it.each([
+  ['lb rm', /only your own load balancer, pass --cluster\. .* if it can verify the owner/],
+  ['znode watch', /for a children event, the children's names, one per line/],
+  [
+    'doctor',
+    /--exec-via COMMAND .*? with \/bin\/sh, and replaces %h with the host, %p with the client port, and %% with/,
+  ],
+])('of %s states the rule %s', async (command, rule) => {
+  const { stdout } = await shown(...command.split(' '), '--help-all');
+  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(rule);
 });

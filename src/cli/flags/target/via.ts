@@ -41,7 +41,8 @@ export const viaFlags = {
   'exec-via': string({
     parse: parseExecVia,
     helpValue: 'COMMAND',
-    summary: "Run a shell on each server with this command, such as 'ssh %h', to read its files and log.",
+    summary:
+      "Run a shell on each server with this command, such as 'ssh %h', to read its files and log. zkd runs it with /bin/sh, and replaces %h with the host, %p with the client port, and %% with a percent sign.",
     helpGroup: GROUP,
   }),
   'server-config': string({
