@@ -29,6 +29,12 @@ const HINT_DELAY_MS = 30_000;
 /** How long a client with short sessions may take to resume after an outage. */
 const RESUME_TIMEOUT_MS = 10_000;
 
+const NOTHING_TESTED = 'nothing was tested';
+
+/** Returns the cause of a scenario's failure which says that the fault has not tested the command, if there is one. */
+export const findUntestedCause = (causes: readonly string[]): string | undefined =>
+  causes.find((cause) => cause.startsWith(NOTHING_TESTED));
+
 export class CommandTest {
   readonly application: ApplicationMonitor;
   readonly #command: RunningCommand;
@@ -141,12 +147,12 @@ export class CommandTest {
       return undefined;
     }
     if (this.#hasExitedBeforeFault)
-      return `nothing was tested: the command exited before the fault and left no session. It must keep running until $ZKD_DRILL_HEALED exists`;
+      return `${NOTHING_TESTED}: the command exited before the fault and left no session. It must keep running until $ZKD_DRILL_HEALED exists`;
     const reason =
       this.#hasTimedOut && !this.application.hasConnected
         ? `The command did not open one within ${formatDurationMs(timeoutMs)} (--timeout)`
         : 'The command must stay connected until $ZKD_DRILL_HEALED exists';
-    return `nothing was tested: no application session existed during the fault. ${reason}`;
+    return `${NOTHING_TESTED}: no application session existed during the fault. ${reason}`;
   }
 
   /**

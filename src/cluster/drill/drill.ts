@@ -12,6 +12,7 @@ import { readEnvironment } from '../observe/environment.js';
 import { observeForFault, type LocalEnsemble } from '../observe/faults.js';
 import { acquireLock, rejectOtherOwner } from '../apply/process-lock.js';
 import { addressOf, membersOf, assertReachable } from '../observe/addresses.js';
+import { findUntestedCause } from './command-test.js';
 import { runScenario, type DrillSetup } from './run-scenario.js';
 import { hasHadFault, notRunResult, needsSeveralVoters, type Scenario, type ScenarioResult } from './scenarios.js';
 import { Writers } from './writers.js';
@@ -110,6 +111,7 @@ async function runScenarios(request: DrillRequest, context: DrillContext, defer:
         isSuccess: ({ status }) => status !== 'failed',
         note: ({ status }) => (status === 'failed' ? undefined : status.replace('-', ' ')),
       });
+      warnIfFirstUntested(result, results, context);
       results.push(result);
       await request.onProgress?.(results);
     }
@@ -126,6 +128,20 @@ async function runScenarios(request: DrillRequest, context: DrillContext, defer:
     ]);
   }
   return results;
+}
+
+/**
+ * Warns about the first scenario that has not tested the user's command, because the report can be minutes away. The
+ * result already has this text as a cause, so it does not get the warning.
+ */
+function warnIfFirstUntested(
+  { name, causes }: ScenarioResult,
+  earlier: readonly ScenarioResult[],
+  { observer }: DrillContext,
+): void {
+  const cause = findUntestedCause(causes);
+  const hasWarned = earlier.some((result) => findUntestedCause(result.causes) !== undefined);
+  if (cause !== undefined && !hasWarned) observer.warn(`${name}: ${cause}`);
 }
 
 async function prepareSetup(request: DrillRequest, context: DrillContext): Promise<DrillSetup> {

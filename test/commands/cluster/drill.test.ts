@@ -1,7 +1,8 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { renderJunit } from '../../../src/cli/render/drill.js';
 import { longestGap, notRunResult } from '../../../src/cluster/drill/scenarios.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
+import { useQuickTime } from '../../support/run/quick-time.js';
 import { runCommand } from '../../support/run-command.js';
 import { createWorld } from '../../support/worlds/ensemble-world.js';
 
@@ -16,6 +17,25 @@ it('drill reports a failed scenario without repeating "failed"', async () => {
     world,
   );
   expect(stderr).toMatch(/^Failed while running scenario kill-leader \([^)]+\)$/m);
+});
+
+describe('a drill with a command that exits at once', () => {
+  useQuickTime();
+
+  it('warns once, before the second scenario, and does not add that warning to the results', async () => {
+    const world = createWorld();
+    await world.up();
+    const flags = ['--yes', '--json', '--scenario', 'kill-follower,kill-leader', '--hold', '10ms'];
+    const { stdout, stderr, exitCode } = await runCommand('cluster:drill', ['zk', ...flags, '--', 'true'], world);
+    // The rest of the cause can vary, because the quick clock does not wait for the command.
+    const untested: unknown = expect.stringMatching(/^nothing was tested: /);
+    const failed = { status: 'failed', causes: expect.arrayContaining([untested]) as unknown };
+    expect(JSON.parse(stdout)).toMatchObject({ passed: false, scenarios: [failed, failed] });
+    expect(stdout.match(/nothing was tested/g)).toHaveLength(2);
+    expect(stderr.match(/^.*nothing was tested/gm)).toEqual(['Warning: kill-follower: nothing was tested']);
+    expect(stderr).toMatch(/nothing was tested.*kill-leader/s);
+    expect(exitCode).toBe(10);
+  });
 });
 
 it.each([
