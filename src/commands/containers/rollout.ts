@@ -17,6 +17,8 @@ interface ContainersRolloutResult extends RolloutResult {
   readonly dryRun: boolean;
 }
 
+const UNDO_LIMIT = 'zkd keeps only one earlier version, so a second --undo changes nothing';
+
 export default class ContainersRollout extends DeploymentCommand<ContainersRolloutResult> {
   static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'conflict'];
   static override takesChild = true;
@@ -73,7 +75,8 @@ Settings that you omit keep their values, and a new command follows "--". The on
     const settings = isUpdate ? 'the new settings' : 'the current settings';
     const subject = undo ? 'the previous settings' : (image ?? settings);
     const outcome = `${this.isDryRun ? 'would roll out' : 'rolled out'} ${subject}`;
-    this.output.summarize(`${service}: ${result.changed ? outcome : 'nothing to do'}`);
+    const unchanged = undo ? `nothing to do; ${UNDO_LIMIT}` : 'nothing to do';
+    this.output.summarize(`${service}: ${result.changed ? outcome : unchanged}`);
     return { ...result, dryRun: this.isDryRun };
   }
 }

@@ -56,6 +56,19 @@ describe('a rollout of settings', () => {
     expect((await rollout('--undo')).document).toMatchObject({ changed: false });
   });
 
+  it('explains why a second undo changes nothing', async () => {
+    await run('--env A=1 web:1');
+    await rollout('--env A=2');
+    await rollout('--env A=3');
+    await rollout('--undo');
+    const { stdout, exitCode } = await world.run('rollout', ['web', '--undo']);
+    expect(stdout).toContain(
+      'web: nothing to do; zkd keeps only one earlier version, so a second --undo changes nothing',
+    );
+    expect([exitCode, await states()]).toEqual([0, ['web-1 2 running']]);
+    expect((await world.run('rollout', ['web'])).stdout).not.toContain('--undo');
+  });
+
   it('keeps the other settings, and reads no variable of containers run', async () => {
     await run(`${FULL} web:1`);
     const { env, labels, ...before } = world.engine.container('web-1').spec;
