@@ -3,7 +3,7 @@
  * expired, so ZooKeeper's leader has to confirm the lease. A request without a response proves nothing: the session
  * survives a frozen leader and an election.
  */
-import { hasReason, isInterruption, messageOf, ZkdError } from '../../../errors.js';
+import { hasCode, hasReason, isInterruption, messageOf, ZkdError } from '../../../errors.js';
 import { pause } from '../../../runtime/async/pause.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { currentTimestamp, elapsedMs } from '../../../runtime/timestamp.js';
@@ -91,10 +91,10 @@ export class LeaseCheck {
   #toLoss(error: unknown): ZkdError {
     const message = `zkd has stopped changing containers, because ${describeLoss(error)}`;
     const code = hasReason(error, 'no-node') ? 'conflict' : 'zookeeper-unavailable';
-    const loss = new ZkdError(code, message, {
-      suggestions: ['Unless another command has replaced this change, run the same command again'],
-      details: { reason: 'lease-lost', path: this.path },
-    });
+    const suggestions = ['Unless another command has replaced this change, run the same command again'];
+    const mayHaveStalled = hasReason(error, 'session-expired') || hasCode(error, 'timeout');
+    if (mayHaveStalled) suggestions.push('If ZooKeeper stalls, raise --session-timeout');
+    const loss = new ZkdError(code, message, { suggestions, details: { reason: 'lease-lost', path: this.path } });
     // An interrupted command exits with the code of its signal.
     const interruption: unknown = this.options.signal.reason;
     if (!(interruption instanceof ZkdError)) return loss;

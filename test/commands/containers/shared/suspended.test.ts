@@ -103,7 +103,7 @@ function expectLostLease({ stdout }: RunResult, exitCode: number): void {
     error: {
       exitCode,
       message: expect.stringContaining('its lock') as string,
-      suggestions: [expect.stringContaining('run the same command again')],
+      suggestions: expect.arrayContaining([expect.stringContaining('run the same command again')]) as unknown,
       details: { reason: 'lease-lost' },
     },
   });
@@ -138,6 +138,11 @@ describe.each([
   ])('reports the loss instead of a failure and its rollback: %s', async (line, method) => {
     expectLostLease(await start(`${line} --json`, method, failWithoutLease), lossExitCode);
     expect(changes).toEqual([]);
+  });
+
+  it('suggests a longer session timeout only if the session has expired', async () => {
+    const { stderr } = await start('containers rollout web --env A=1', 'startContainer', failWithoutLease);
+    expect(stderr.includes('If ZooKeeper stalls, raise --session-timeout')).toBe(loseLease === expireSessions);
   });
 
   it('reports the loss instead of a failed delivery and its rollback', async () => {
@@ -240,6 +245,7 @@ describe('a command whose ZooKeeper does not respond', () => {
     const result = await start(`${line} --json`, 'stopContainer', stallFor(45_000));
     expectLostLease(result, 6);
     expect(result.stdout).toContain('no response within 30 s');
+    expect(result.stdout).toContain('raise --session-timeout');
     expect(changes).toEqual([]);
     expireSessions();
     await succeed(line);
