@@ -1,4 +1,5 @@
 /** Describes the owner of a session in a few words. */
+import { isLoopback } from '../../runtime/loopback.js';
 import { formatProcess } from '../../runtime/text/process-name.js';
 import type { Owner } from '../../servers/sessions/index.js';
 
@@ -31,5 +32,7 @@ export function describeOwner({ container, pod, certainty, address, declared, ca
   if (certainty === 'unknown') return [name, cause].filter((part) => part !== null && part !== '-').join(', ') || '-';
   // The note explains the gateway's address, which is not shown for a client that has named itself.
   if (certainty === 'gateway' && name !== address) return name;
+  // If the server runs in a container, a client on its loopback interface is in that container, and not on the host.
+  if (certainty === 'gateway' && isLoopback(name.replace(/:\d+$/, ''))) return `${name} (via loopback)`;
   return `${name}${state} (${CERTAINTY_NOTES[certainty]})`;
 }

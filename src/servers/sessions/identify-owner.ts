@@ -41,6 +41,8 @@ const unknownOwner = (cause: string | null): Identification => ({
   cause,
 });
 
+const gatewayOwner = (cause: string): Identification => ({ container: null, pod: null, certainty: 'gateway', cause });
+
 export function identifyConnection(
   { address, establishedAtMs }: Pick<MemberConnection, 'address' | 'establishedAtMs'>,
   clients: Clients | undefined,
@@ -50,13 +52,10 @@ export function identifyConnection(
   if (clients.kubernetes) return identifyPod(ip, establishedAtMs, clients.kubernetes);
   const container = clients.containers.filter(isRunning).find(({ addresses }) => addresses.includes(ip));
   if (!container) {
-    if (isHostAddress(ip, clients.gateways))
-      return {
-        container: null,
-        pod: null,
-        certainty: 'gateway',
-        cause: 'a process on the host, or a client that connects through a published port',
-      };
+    if (isLoopback(ip))
+      return gatewayOwner("a process in the server's container or on its host, such as a relay or a tunnel");
+    if (clients.gateways.includes(ip))
+      return gatewayOwner('a process on the host, or a client that connects through a published port');
     return unknownOwner(`no container of this engine has the address ${ip}`);
   }
   if (
@@ -160,5 +159,3 @@ export function hostOf(address: string): string {
   const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1');
   return host.replace(/^(0:0:0:0:0:ffff:|::ffff:)(?=\d+\.)/i, '');
 }
-
-const isHostAddress = (ip: string, gateways: readonly string[]): boolean => isLoopback(ip) || gateways.includes(ip);

@@ -4,7 +4,8 @@
  * How certain it is that the container owns the session:
  * - `exact`: the container or pod had the connection's address on its own network when the connection was made
  * - `shared-namespace`: the same, but other containers share that address
- * - `gateway`: the address belongs to the engine's host: the client is a process there, or uses a published port
+ * - `gateway`: the address belongs to the engine's host: the client is a process there, or uses a published port.
+ *   A loopback address counts too, although its client may be in the server's container
  * - `declared`: the only evidence is the client's own information, for example because it connects through a proxy
  * - `unknown`: none of these
  */

@@ -20,3 +20,11 @@ it('an owner includes the reason why the engine does not know it', () => {
 it("an owner explains a gateway's address", () => {
   expect(describeWith({ containers: [], gateways: ['10.0.0.9'] })).toBe('10.0.0.9:4000 (via host)');
 });
+
+it.each(['127.0.0.1:4000', '[0:0:0:0:0:0:0:1]:4000'])(
+  'an owner at %s, such as the relay of --docker, is not said to come through the host',
+  (address) => {
+    const identification = identifyConnection({ address, establishedAtMs: null }, { containers: [], gateways: [] });
+    expect(describeOwner({ address, member: 1, declared: null, ...identification })).toBe(`${address} (via loopback)`);
+  },
+);

@@ -109,9 +109,15 @@ describe('the owner of a connected session', () => {
       '172.18.0.5',
       clientsOf({}, { id: OTHER, name: 'side', addresses: [], networkOf: ID, state: 'exited' }),
     ],
-    ...['172.18.0.1', '127.0.0.1', '[0:0:0:0:0:0:0:1]', '[::1]'].map((ip): [string, string, string, Clients] => [
+    [
       'gateway -: a process on the host, or a client that connects through a published port',
       'that comes through the host',
+      '172.18.0.1',
+      clientsOf({}),
+    ],
+    ...['127.0.0.1', '[0:0:0:0:0:0:0:1]', '[::1]'].map((ip): [string, string, string, Clients] => [
+      "gateway -: a process in the server's container or on its host, such as a relay or a tunnel",
+      "on the server's loopback interface",
       ip,
       clientsOf({}),
     ]),
