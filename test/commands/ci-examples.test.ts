@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { flagsOf, loadCommand } from '../support/commands.js';
 import { ACTIONLINT } from '../support/machines/machine.js';
+import { findCodeBlock, readManual } from '../support/scenarios/manual-section.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const EXAMPLES = 'docs/examples/ci';
@@ -14,10 +15,10 @@ const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 const readExample = (name: string): string => read(`${EXAMPLES}/${name}`);
 
 describe('the examples for CI', () => {
-  it.each(readdirSync(join(ROOT, EXAMPLES)))('are linked or shown unchanged in the guide: %s', (name) => {
+  it.each(readdirSync(join(ROOT, EXAMPLES)))('are linked or shown unchanged in their guide: %s', (name) => {
     const isLinked = ['github-service.yml', 'zkd.yaml'].includes(name);
     const expected = isLinked ? `(examples/ci/${name})` : `\`\`\`yaml\n${readExample(name)}\`\`\`\n`;
-    expect(read('docs/ci.md')).toContain(expected);
+    expect(read(name === 'zkd.yaml' ? 'docs/drills.md' : 'docs/ci.md')).toContain(expected);
   });
 
   it.each(readdirSync(join(ROOT, EXAMPLES)).filter((name) => name !== 'zkd.yaml'))(
@@ -32,11 +33,18 @@ describe('the examples for CI', () => {
     expect(spawnSync(ACTIONLINT, workflows, { encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });
   });
 
-  it.each(['github-actions.yml', 'gitlab-ci.yml'])('use only flags that exist: %s', async (name) => {
+  const drills = readManual('docs/drills.md', 'Run a drill in CI');
+
+  it.each([
+    ['the workflow for GitHub', readExample('github-actions.yml'), ['run']],
+    ['the job for GitLab', readExample('gitlab-ci.yml'), ['run']],
+    ['the drill for GitHub', findCodeBlock(drills, 'run: '), ['run', 'drill']],
+    ['the drill for GitLab', findCodeBlock(drills, 'script:'), ['run', 'drill']],
+  ])('use only the expected commands, and flags that exist: %s', async (_, yaml, verbs) => {
     // Parsing joins the commands that span several lines.
-    const text = JSON.stringify(parse(readExample(name)));
+    const text = JSON.stringify(parse(yaml));
     const commands = [...text.matchAll(/zkd cluster (\w+) (.*?) -- /g)];
-    expect(commands.map(([, verb]) => verb)).toEqual(['run', 'run', 'drill']);
+    expect(commands.map(([, verb]) => verb)).toEqual(verbs);
     for (const [, verb, words = ''] of commands) {
       const known = Object.keys(flagsOf(await loadCommand(`cluster:${verb}`)));
       expect(known).toEqual(expect.arrayContaining(words.match(/(?<=--)[\w-]+/g) ?? []));

@@ -14,10 +14,6 @@ jobs:
         run: npm install --global ./vendor/zkd.tgz
       - name: Run the tests
         run: zkd cluster run --size 1 --logs zk-logs -- make test
-      - name: Run a test while members fail
-        run: >-
-          zkd cluster run --file zkd.yaml --logs zk-logs --
-          zkd cluster drill --yes -- ./my-test
       - name: Keep the server logs of a failed run
         if: failure()
         uses: actions/upload-artifact@v7

@@ -11,11 +11,6 @@ test:
     - npm install --global ./vendor/zkd.tgz
   script:
     - zkd cluster run --size 1 --bind 0.0.0.0 --logs zk-logs -- make test
-    - >-
-      zkd cluster run --file zkd.yaml --bind 0.0.0.0 --logs zk-logs --
-      zkd cluster drill --yes --junit drill.xml -- ./my-test
   artifacts:
     when: always
     paths: [zk-logs]
-    reports:
-      junit: drill.xml

@@ -1,5 +1,6 @@
 /**
- * Runs the recipes of docs/ci.md as written, on a runner whose name server is silent: twice at once, and killed.
+ * Runs the CI recipes of docs/ci.md and docs/drills.md as written, on a runner whose name server is silent: twice at
+ * once, and killed.
  *
  * Each recipe is found by a text in its code block. Instead of measuring a failover, the test checks that no query has
  * reached the name server.
@@ -25,6 +26,7 @@ import { findCodeBlock, readManual } from '../../support/scenarios/manual-sectio
 
 const runner = useCiRunner();
 const GUIDE = readManual('docs/ci.md');
+const DRILLS = readManual('docs/drills.md', 'Run a drill in CI');
 
 interface GitHubJob {
   readonly container?: { readonly options: string };
@@ -37,6 +39,22 @@ const toScript = ({ steps }: GitHubJob): string =>
   steps.flatMap(({ run = '' }) => (run.startsWith('zkd ') ? [run] : [])).join('\n');
 
 type Recipe = Pick<JobRequest, 'script' | 'containerOptions'>;
+
+interface GitLabJob {
+  readonly script: readonly string[];
+}
+
+function addDrillOnGitHub(): Recipe {
+  const { steps } = parseGitHubJob('upload-artifact');
+  const drillSteps = parse(findCodeBlock(DRILLS, 'run: ')) as GitHubJob['steps'];
+  return { script: toScript({ steps: [...steps, ...drillSteps] }) };
+}
+
+function addDrillOnGitLab(): Recipe {
+  const { test } = parse(findCodeBlock(GUIDE, 'docker:dind')) as { test: GitLabJob };
+  const drill = parse(findCodeBlock(DRILLS, 'script:')) as GitLabJob;
+  return { script: [...test.script, ...drill.script].join('\n') };
+}
 
 /** Creates the network and mounts the socket, as GitHub's runner does for a job in a container. */
 async function prepareGitHubContainer(): Promise<Recipe> {
@@ -55,10 +73,8 @@ const RECIPES: Readonly<Record<string, () => Recipe | Promise<Recipe>>> = {
   ...(isSoak && {
     'only runs its tests': () => ({ script: findCodeBlock(GUIDE, 'make test') }),
     'waits for brokers and a service': () => ({ script: 'zkd cluster run --size 1 -- wait-and-test' }),
-    'runs on GitHub Actions': () => ({ script: toScript(parseGitHubJob('upload-artifact')) }),
-    'runs on GitLab': () => ({
-      script: (parse(findCodeBlock(GUIDE, 'docker:dind')) as { test: { script: string[] } }).test.script.join('\n'),
-    }),
+    'runs on GitHub Actions, with a drill': addDrillOnGitHub,
+    'runs on GitLab, with a drill': addDrillOnGitLab,
     'runs in a container on GitHub Actions': prepareGitHubContainer,
     'runs in a container on Jenkins': () => ({
       script: findCodeBlock(GUIDE, 'make test'),
