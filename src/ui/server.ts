@@ -144,16 +144,12 @@ async function routeRequest(request: IncomingMessage, response: ServerResponse, 
   if (staticFile) return sendFile(response, new URL(staticFile.file, site.page), staticFile.type);
   checkToken(headers, site.token);
   const action = method === 'POST' ? url.replace(/^\/api\//, '') : '';
-  if (action === 'preview-file')
-    return sendResult(response, await handleChange('preview', await readBodyWithFile(request), site.context));
-  const body = await readBody(request);
+  const hasFile = action === 'preview-file';
+  const body = hasFile ? await readBodyWithFile(request) : await readBody(request);
   if (action === 'tab') return openTab(response, site);
   if (action === 'download') return streamDownload(response, selectDownload(body), site);
-  if (action === 'subscribe') return sendResult(response, subscribe(site.tabs, body));
-  return sendResult(response, await handleChange(action, body, site.context));
-}
-
-function sendResult(response: ServerResponse, result: object): void {
+  const change = hasFile ? 'preview' : action;
+  const result = action === 'subscribe' ? subscribe(site.tabs, body) : await handleChange(change, body, site.context);
   response.writeHead(200, HEADERS).end(JSON.stringify(result));
 }
 

@@ -280,7 +280,9 @@ describe('the web UI', () => {
       return result;
     };
     const service = `${cluster.name}-dead`;
-    onTestFinished(async () => void (await run('rm', service, '--force', '--volumes')));
+    onTestFinished(async () => {
+      await run('rm', service, '--force', '--volumes');
+    });
     await run('run', '--service', service, '--port', '80', '--replicas', '2', IMAGE, '--', 'sleep', '600');
     await run('register', `${service}-1`, '--service', service, '--port', '80', '--persistent');
     await docker('kill', `${service}-2`);

@@ -38,7 +38,10 @@ async function download(
   update: (change: Partial<DownloadState>) => void,
 ): Promise<void> {
   const response = await post('download', request, signal);
-  if (!(response instanceof Response)) return update({ problem: response });
+  if (!(response instanceof Response)) {
+    update({ problem: response });
+    return;
+  }
   const parts: Blob[] = [];
   let outcome: Partial<DownloadState> = { problem: BROKEN_TRANSFER };
   const receive = (message: DownloadMessage): void => {
