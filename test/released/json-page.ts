@@ -70,7 +70,7 @@ These fields of \`cluster status\` are null if zkd has not checked them, or cann
 | --- | --- |
 | \`exact\` | The container or pod had the connection's address when the connection was made. |
 | \`shared-namespace\` | The same, but other containers share that address. |
-| \`gateway\` | The client is a process on the engine's host, or uses a published port. |
+| \`gateway\` | The client is a process on the engine's host, or uses a published port or the server's loopback address. |
 | \`declared\` | The only evidence is the client's own information, for example behind a proxy. |
 | \`unknown\` | None of these applies. |
 
