@@ -215,6 +215,20 @@ describe('a path with contenders of another recipe', () => {
     expect(world.contenders).toEqual([other]);
   });
 
+  it('is rejected between two holders of a kazoo semaphore, when only its queue has contenders', async () => {
+    const waiter = `${LOCK}-__lock__/${kazoo.lock(3)}`;
+    world.server.putAll([LOCK, waiter]);
+    expect(await failureOf((await world.request({ waitMs: 0 })).grant)).toMatchObject({
+      code: 'conflict',
+      details: { recipe: 'kazoo-semaphore', holder: waiter },
+    });
+  });
+
+  it('is not confused with a kazoo semaphore that nobody waits for any more', async () => {
+    world.server.putAll([LOCK, `${LOCK}-__lock__`]);
+    await expect((await world.request({ waitMs: 0 })).grant).resolves.toMatchObject({ path: LOCK });
+  });
+
   it('is not confused with a path that has unrelated children', async () => {
     world.server.putAll([`${LOCK}/config`, `${LOCK}/leases`, `${LOCK}/queue-0000000001`]);
     await world.holding();
