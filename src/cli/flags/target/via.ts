@@ -42,7 +42,7 @@ export const viaFlags = {
     parse: parseExecVia,
     helpValue: 'COMMAND',
     summary:
-      "Run a shell on each server with this command, such as 'ssh %h', to read its files and log. zkd runs it with /bin/sh, and replaces %h with the host, %p with the client port, and %% with a percent sign.",
+      "Read each server's files and log through this /bin/sh command, such as 'ssh %h'. %h is the host, %p the client port, and %% is %.",
     helpGroup: GROUP,
   }),
   'server-config': string({
