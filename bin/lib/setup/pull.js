@@ -15,8 +15,8 @@ const HEARTBEAT_INTERVAL_MS = 10_000;
 const PROGRESS_INTERVAL_MS = process.stdout.isTTY ? 2000 : Infinity;
 const NEEDS_LOGIN =
   /toomanyrequests|too many requests|rate limit|unauthorized|authentication required|denied|no basic auth/i;
-/** Matches the engine's errors for a registry that it cannot reach. src/engine/images/image-choice.ts has a copy. */
-const UNREACHABLE_REGISTRY = /dial tcp|no such host|while waiting for connection/i;
+/** Matches the errors for an unreachable registry, but not a proxy. src/engine/images/image-choice.ts has a copy. */
+const UNREACHABLE_REGISTRY = /^(?!.*proxyconnect).*(dial tcp|no such host|while waiting for connection)/is;
 
 /**
  * Pulls an image and prints the progress, also while the registry is silent.

@@ -112,8 +112,8 @@ function reasonOf(failure: unknown): string {
   return typeof engineMessage === 'string' ? engineMessage : messageOf(failure);
 }
 
-/** Matches the engine's errors for a registry that it cannot reach. bin/lib/setup/pull.js has a copy. */
-const UNREACHABLE_REGISTRY = /dial tcp|no such host|while waiting for connection/i;
+/** Matches the errors for an unreachable registry, but not a proxy. bin/lib/setup/pull.js has a copy. */
+const UNREACHABLE_REGISTRY = /^(?!.*proxyconnect).*(dial tcp|no such host|while waiting for connection)/is;
 
 /** Returns the reason for a warning. Only a network error is shortened, because others can include advice. */
 function summarizeReason(failure: unknown): string {

@@ -134,6 +134,7 @@ describe('an unavailable default image', () => {
     ['dial tcp: lookup registry.invalid on 10.0.0.2:53: server misbehaving', 'registry unreachable'],
     ['dial tcp 192.0.2.1:443: connect: network is unreachable', 'registry unreachable'],
     ['net/http: request canceled while waiting for connection', 'registry unreachable'],
+    ['proxyconnect tcp: dial tcp 192.0.2.1:3128', 'proxyconnect tcp: dial tcp 192.0.2.1:3128'],
     ['toomanyrequests: slow down', 'toomanyrequests: slow down'],
     ['x509: certificate signed by unknown authority', 'x509: certificate signed by unknown authority'],
   ])('reports "%s" as "%s" if it falls back', async (engineMessage, reason) => {
