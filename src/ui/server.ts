@@ -154,8 +154,16 @@ async function routeRequest(request: IncomingMessage, response: ServerResponse, 
 }
 
 /** Resolves when the line was sent, or the connection has been closed. */
-const sendLine = (response: ServerResponse, line: string): Promise<void> =>
-  new Promise((resolve) => response.write(`${line}\n`, () => resolve()));
+function sendLine(response: ServerResponse, line: string): Promise<void> {
+  return new Promise((resolve) => {
+    const finish = (): void => {
+      response.off('close', finish);
+      resolve();
+    };
+    // Node never calls the callback of a write between the end of the socket and the event.
+    response.once('close', finish).write(`${line}\n`, finish);
+  });
+}
 
 async function streamDownload(response: ServerResponse, download: Download, { context }: Site): Promise<void> {
   const closed = new AbortController();
@@ -179,6 +187,8 @@ async function openTab(response: ServerResponse, { context, tabs }: Site): Promi
   const id = randomUUID();
   const tab = new Tab(context, send);
   tabs.set(id, tab);
+  // Each feed can have a line on its way.
+  response.setMaxListeners(0);
   response.writeHead(200, HEADERS).once('close', () => {
     tabs.delete(id);
     void tab.close();

@@ -1,13 +1,15 @@
 /** Tests Download, Export, Upload and Import of the web UI, in Chromium and on a real ensemble. */
 // @module-tag chromium
+import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
+import { request as httpRequest } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import type { Download, Page } from 'playwright-core';
 import { beforeAll, expect, it } from 'vitest';
 import { MAX_FILE_BYTES } from '../../../src/ui/files.js';
 import { createNode } from '../../../src/znodes/index.js';
 import { openSession, parseAcl, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { useEnsembles, type Cluster } from '../../support/scenario.js';
+import { succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { expectAccessible, openUi, press, see, showView, startUi } from '../../support/web-ui.js';
 import { zkd } from '../../support/zkd.js';
 
@@ -132,6 +134,26 @@ it('ends the request of an export that is cancelled', async () => {
   await see(page, '0 znodes read so far');
   const [failed] = await Promise.all([page.waitForEvent('requestfailed'), press(page, 'Cancel')]);
   expect(failed.url()).toContain('/api/download');
+});
+
+it('closes the session of an export whose reader has stalled and then left', async () => {
+  for (let index = 0; index < 40; index += 1) await put(`/stalled/${index}`, 'x'.repeat(900_000));
+  const url = await startUi(['ui', '--cluster', cluster.name]);
+  const listSessions = async (): Promise<string[]> => {
+    const { sessions } = await succeed<{ sessions: { id: string }[] }>(['session', 'ls', '--cluster', cluster.name]);
+    return sessions.map(({ id }) => id);
+  };
+  const before = await listSessions();
+  const headers = { authorization: `Bearer ${url.hash.replace('#token=', '')}` };
+  const request = httpRequest(`${url.origin}/api/download`, { method: 'POST', headers });
+  request.end(JSON.stringify({ kind: 'export', path: '/stalled' }));
+  await once(request, 'response');
+  await expect.poll(() => request.socket?.bytesRead, { timeout: 30_000 }).toBeGreaterThan(10_000);
+  const during = await listSessions();
+  const listLasting = async () => (await listSessions()).filter((id) => during.includes(id) && !before.includes(id));
+  expect(await listLasting()).not.toEqual([]);
+  request.destroy();
+  await expect.poll(listLasting, { timeout: 30_000 }).toEqual([]);
 });
 
 it('sends no file without the token', async () => {
