@@ -5,13 +5,14 @@ import type { UiContext } from '../context.js';
 import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { readDeliveries, withCells } from './service-secrets.js';
-import { warnOfUnregistered } from './unregistered.js';
+import { UnregisteredWarnings } from './unregistered.js';
 
 export const instancesFeed = {
   command: (_: string, { registry }: UiContext) =>
     cmd`zkd containers ls ${registry === DEFAULT_ROOT ? [] : ['--root', registry]}`,
   follow(_: string, context: FeedContext) {
     const root = context.registry;
+    const unregistered = new UnregisteredWarnings(context);
     const read = async () => {
       const lookup = await context.openLookup();
       const { session, queryEngine, warn } = lookup;
@@ -21,7 +22,7 @@ export const instancesFeed = {
       for (const path of denied) warn(`No permission to read "${path}"`);
       const view = await viewing;
       // A container may have a record that cannot be read.
-      if (view && denied.length === 0) await warnOfUnregistered({ view, registrations }, lookup, context);
+      if (view && denied.length === 0) await unregistered.warn({ view, registrations }, lookup);
       return Promise.all(registrations.map((registration) => withCells(registration, session, context)));
     };
     return pollOnTreeChange(root, read, context);
