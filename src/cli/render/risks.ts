@@ -12,6 +12,7 @@ const EXPOSURE_CAUSES: Readonly<Record<ExposureCause, string>> = {
   'earlier-acl': 'the earlier ACL is open',
   'was-closed': 'the znode or a parent was closed at that time, and it is open now',
   'may-have-been-closed': 'zkd cannot know whether the znode was closed at that time, and it is open now',
+  'closed-in-file': 'its parent is closed in the file, but exists here with an open ACL',
   'opened-since-preview': 'the ACL that protected the znode at the preview has been opened',
 };
 

@@ -7,7 +7,7 @@ import { planMissingImport, Scratch, type MissingImportPlan } from '../../znodes
 import { checkFileSize, checkUnpackedSize, type ChosenFile } from './chosen-file.js';
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
-import { writePlan } from './write-plan.js';
+import { rehearsePlan, writePlan } from './write-plan.js';
 
 /** Says that nothing is imported if some znodes cannot be written. The command would import the others. */
 function explainFailure(error: unknown, command: Advice): unknown {
@@ -19,11 +19,15 @@ function explainFailure(error: unknown, command: Advice): unknown {
 }
 
 /** Returns a warning for each kind of znode in the file that is not written. */
-function describeSkipped({ counts: { kept, changed, leftOut } }: MissingImportPlan): string[] {
+function describeSkipped({ counts: { kept, unchanged, changed, leftOut } }: MissingImportPlan): string[] {
   const warnings: string[] = [];
-  if (kept > 0) {
-    const subject = formatCount(kept, 'existing znode differs', 'existing znodes differ');
-    warnings.push(`${subject} from the file, and will not be changed. Only the command has --mode overwrite`);
+  // To say how many of them differ would confirm a guess of hidden data.
+  const existing = kept + unchanged;
+  if (existing > 0) {
+    const subject = formatCount(existing, 'znode of the file exists', 'znodes of the file exist');
+    warnings.push(
+      `${subject} already, and will not be changed. To overwrite data, run the command with --mode overwrite`,
+    );
   }
   if (changed > 0) {
     const subject = formatCount(changed, 'existing znode looks', 'existing znodes look');
@@ -44,6 +48,7 @@ export async function planFileImport(path: string, file: ChosenFile, context: Pl
     throw explainFailure(error, command);
   });
   for (const warning of describeSkipped(plan)) warn(warning);
+  await rehearsePlan(plan, 'none', context);
   const count = plan.changeCount > 0 ? plan.changeCount + plan.parents.length : 0;
   return {
     summary: count > 0 ? `Create ${formatNodeCount(count)}` : 'No znode of the file is missing',

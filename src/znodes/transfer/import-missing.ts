@@ -1,7 +1,7 @@
 /** Plans an import that only creates missing znodes. Unlike `planImport`, it checks the whole export before a write. */
 import { setImmediate } from 'node:timers/promises';
 import { KIB } from '../../runtime/bytes.js';
-import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { joinPath, requestSize, requestTooLargeError, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { Spool } from '../spool/spool.js';
 import type { Risk } from '../tree/risk.js';
 import { absolutePath } from '../tree/tree-path.js';
@@ -50,9 +50,24 @@ async function runDry(session: ZooKeeperSession, file: Buffer, target: string, s
   return { missing, risks, counts };
 }
 
+/** Rejects if the servers would not accept the largest of the missing znodes. */
+async function checkLargest(session: ZooKeeperSession, nodes: AsyncIterable<ComparedNode>): Promise<void> {
+  let largest = { path: '/', size: 0 };
+  for await (const { path, past, difference } of nodes) {
+    if (!difference || !past?.data) continue;
+    const size = requestSize(joinPath(session.chroot ?? '/', path), past.data);
+    if (size > largest.size) largest = { path, size };
+  }
+  const { path, size } = largest;
+  if (!(await session.acceptsRequestSize(size))) throw requestTooLargeError({ verb: 'create', path }, size);
+}
+
+/** The plan treats the file as an earlier state of the target, which it need not be. */
+const asImportRisk = (risk: Risk): Risk => (risk.kind === 'exposure' ? { ...risk, cause: 'closed-in-file' } : risk);
+
 /**
- * Rejects with `usage` if the export is damaged, and like `writeTree` if a dry run finds a znode that cannot be
- * written. The plan creates only the znodes that are missing now, and skips those that exist by then.
+ * Rejects with `usage` if the export is damaged, and like `writeTree` if a znode is too large, or a dry run cannot
+ * write it. The plan creates only the znodes that are missing now, and skips those that exist by then.
  */
 export async function planMissingImport(
   session: ZooKeeperSession,
@@ -71,7 +86,9 @@ export async function planMissingImport(
       yield { path, past: record, current: undefined, difference };
     }
   }
+  await checkLargest(session, compare());
   const past: PastTree = { readRecords: () => stored[Symbol.asyncIterator](), parents: new Map() };
   const plan = await planWrites(session, target, { compare, past, mode: 'create' }, { prune: false, scratch, signal });
-  return { ...plan, source: header.root, counts, findRisks: async () => [...risks, ...(await plan.findRisks())] };
+  const findRisks = async (): Promise<Risk[]> => [...risks, ...(await plan.findRisks()).map(asImportRisk)];
+  return { ...plan, source: header.root, counts, findRisks };
 }

@@ -8,13 +8,15 @@ import type { AclEntry } from '../../zookeeper/index.js';
 
 /**
  * Why secret data would become public: it `leaves-parent`, the `earlier-acl` of its znode was open, or it is restored
- * to an open place although that `was-closed`, or `may-have-been-closed`, or its target was `opened-since-preview`.
+ * to an open place although that `was-closed`, or `may-have-been-closed`. An import's parent may be
+ * `closed-in-file` but open at the target, and the target of an upload may have been `opened-since-preview`.
  */
 export type ExposureCause =
   | 'leaves-parent'
   | 'earlier-acl'
   | 'was-closed'
   | 'may-have-been-closed'
+  | 'closed-in-file'
   | 'opened-since-preview';
 
 export type Risk =

@@ -127,13 +127,13 @@ describe('an import', () => {
     expect(await read('/new/copy/b')).toBe('data of /app/b');
   });
 
-  it('creates only what was missing at the preview, and says that other znodes differ', async () => {
+  it('creates only what was missing at the preview, and says that the others stay', async () => {
     const file = await exportOf('/app');
     await world.session.set('/app', Buffer.from('newer'));
     await world.session.delete('/app/a');
     const shown = await preview('import', '/app', file);
     expect(shown).toMatchObject({ count: 1, lines: [{ sign: '+', text: '/app/a' }] });
-    expect(shown.warnings.join()).toContain('1 existing znode differs');
+    expect(shown.warnings.join()).toContain('2 znodes of the file exist already');
     await world.session.delete('/app/b');
     await apply(shown);
     expect(pathsBelow('/app')).toEqual(['/app', '/app/a']);
@@ -176,6 +176,27 @@ describe('an import', () => {
     await expect(preview('import', '/copy', await exportOf('/app'))).rejects.toThrow(/"\/copy\/b" cannot be written/);
   });
 
+  it('rejects a file with a znode that is larger than the servers accept', async () => {
+    const file = String(await exportOf('/app')).replace('data of /app/b', 'x'.repeat(2_000_000));
+    await expect(preview('import', '/copy', Buffer.from(file))).rejects.toThrow(
+      /"\/copy\/b".*exceeds the servers' limit/,
+    );
+  });
+
+  it('warns in the preview that sequence numbers will be used again', async () => {
+    world.server.put('/app/item-0000000004');
+    const shown = await preview('import', '/copy', await exportOf('/app'));
+    expect(shown.warnings.join()).toContain('numbers that were already used');
+  });
+
+  it('does not reveal whether the file has the same data as a hidden znode', async () => {
+    await world.session.setAcl('/app', CLOSED);
+    const file = await exportOf('/app/a');
+    const ifSame = await preview('import', '/app/a', file);
+    await world.session.set('/app/a', Buffer.from('other'));
+    expect(await preview('import', '/app/a', file)).toEqual({ ...ifSame, id: expect.any(String) as string });
+  });
+
   it('counts the size after unpacking', async () => {
     const megabyte = gzipSync(Buffer.alloc(2 ** 20, '\n'));
     const file = Buffer.concat([gzipSync(await exportOf('/app')), ...Array.from({ length: 64 }, () => megabyte)]);
@@ -185,7 +206,7 @@ describe('an import', () => {
   it('rejects data that only a parent protects in the file, if that parent is open at the target', async () => {
     await world.session.setAcl('/app', CLOSED);
     world.server.put('/copy', { data: 'open' });
-    await expect(preview('import', '/copy', await exportOf('/app'))).rejects.toThrow(/readable by everyone/);
+    await expect(preview('import', '/copy', await exportOf('/app'))).rejects.toThrow(/everyone: .* closed in the file/);
   });
 
   it('warns that open znodes do not inherit the ACL of a closed parent', async () => {
