@@ -4,7 +4,7 @@ import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { CheckedWriteOptions, CounterReport, NodeAction, Risk, WriteTreeResult } from '../../znodes/index.js';
 import { counterWarnings, describeRaisedCounters } from '../render/counters.js';
 import { describeRisk } from '../render/risks.js';
-import { describeParent, listPaths } from '../render/znode.js';
+import { describeParent, describeUnfinished, listPaths } from '../render/znode.js';
 import { showNodeProgress } from '../terminal/node-progress.js';
 import { SessionCommand } from './session-command.js';
 
@@ -99,11 +99,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
       },
       onCounter: (path, current, expected) => onProgress(nodes, `counter of ${path} at ${current} of ${expected}`),
       onRisk: (risk) => this.output.printWarning(describeRisk(risk)),
-      onUnfinished: (paths) =>
-        this.output.printWarning(
-          `These unfinished znodes may still have temporary ACL entries: ${listPaths(paths)}. ` +
-            'Run the same command again: it removes the entries once it has written everything below these znodes',
-        ),
+      onUnfinished: (paths) => this.output.printWarning(describeUnfinished(paths, 'Run the same command again')),
     }).catch((error: unknown) => {
       const counters = error instanceof ZkdError ? error.details['counters'] : undefined;
       if (counters) this.reportCounters(counters as CounterReport);

@@ -94,6 +94,12 @@ export function describeParent({ path, acl }: MissingParent): string {
   return `${path}  parent, empty, ACL ${formatMaskedAcl(acl)}`;
 }
 
+/** `step` tells the user to run the command that finishes the write. */
+export function describeUnfinished(paths: readonly string[], step: string): string {
+  const effect = 'it removes the entries once it has written everything below these znodes';
+  return `These unfinished znodes may still have temporary ACL entries: ${listPaths(paths)}. ${step}: ${effect}`;
+}
+
 export function describeRemovalCount({ nodes, ephemerals }: RemovalPlan): string {
   const count = formatCount(nodes, 'znode');
   return ephemerals > 0 ? `${count}, ${ephemerals} of them ephemeral` : count;

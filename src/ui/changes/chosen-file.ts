@@ -23,14 +23,14 @@ export function chosenFileOf({ fileName, fileSize, fileContent }: Readonly<Recor
   return { name: fileName.startsWith('-') ? `./${fileName}` : fileName, size: fileSize, content: fileContent };
 }
 
-function tooLargeError(subject: string, command: Advice): ZkdError {
-  return new ZkdError('refused', `${subject} is larger than the web UI's limit of ${formatSize(MAX_FILE_BYTES)}`, {
-    suggestions: ['Use the command instead:', command],
+function tooLargeError(subject: string, command: Advice | undefined): ZkdError {
+  return new ZkdError('refused', `${subject} is larger than the limit of ${formatSize(MAX_FILE_BYTES)}`, {
+    suggestions: command ? ['The command has no such limit:', command] : [],
   });
 }
 
-/** Throws if the file is above the limit, or has not arrived completely. */
-export function checkFileSize({ size, content }: ChosenFile, command: Advice): void {
+/** Throws if the file is above the limit, or has not arrived completely. `command` accepts a larger file. */
+export function checkFileSize({ size, content }: ChosenFile, command?: Advice): void {
   if (size > MAX_FILE_BYTES) throw tooLargeError('The file', command);
   if (content.length !== size) throw new ZkdError('usage', 'The file has not arrived completely: choose it again');
 }

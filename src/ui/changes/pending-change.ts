@@ -152,10 +152,14 @@ export class PendingChange {
       (summary) => ({ summary, problem: null, failures: [], omittedFailures: 0 }),
       (error: unknown) => describeFailure(error, this.#ui),
     );
+    const warnings = this.#takeWarnings();
     this.#ui.report(`${this.#subject}: ${outcome.problem?.message ?? outcome.summary}`);
+    // After Ctrl-C, only the terminal can say what the change has left behind.
+    if (outcome.problem && warnings.length > 0)
+      for (const line of [...warnings, (await this.preview).command]) this.#ui.report(line);
     await this.#release();
     this.#isRunning = false;
-    return { ...outcome, warnings: this.#takeWarnings() };
+    return { ...outcome, warnings };
   }
 
   async #release(): Promise<void> {

@@ -3,7 +3,7 @@ import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { cmd, type Advice } from '../../runtime/text/suggestion.js';
-import { planMissingImport, Scratch, type MissingImportPlan } from '../../znodes/index.js';
+import { planMissingImport, readStat, Scratch, type MissingImportPlan } from '../../znodes/index.js';
 import { checkFileSize, checkUnpackedSize, type ChosenFile } from './chosen-file.js';
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
@@ -19,22 +19,24 @@ function explainFailure(error: unknown, command: Advice): unknown {
 }
 
 /** Returns a warning for each kind of znode in the file that is not written. */
-function describeSkipped({ counts: { kept, unchanged, changed, leftOut } }: MissingImportPlan): string[] {
+function describeSkipped({ counts: { kept, unchanged, leftOut } }: MissingImportPlan): string[] {
   const warnings: string[] = [];
   // To say how many of them differ would confirm a guess of hidden data.
   const existing = kept + unchanged;
   if (existing > 0) {
     const subject = formatCount(existing, 'znode of the file exists', 'znodes of the file exist');
     warnings.push(
-      `${subject} already, and will not be changed. To overwrite data, run the command with --mode overwrite`,
+      `${subject} already, and will not be changed. To overwrite data, run the command below with --mode overwrite`,
     );
-  }
-  if (changed > 0) {
-    const subject = formatCount(changed, 'existing znode looks', 'existing znodes look');
-    warnings.push(`${subject} unfinished, as after an interrupted import. Only the command finishes such znodes`);
   }
   if (leftOut > 0) warnings.push(`${formatCount(leftOut, 'ephemeral znode is', 'ephemeral znodes are')} left out`);
   return warnings;
+}
+
+function warnOfUnfinished({ counts: { changed } }: MissingImportPlan, { warn }: PlanContext): void {
+  if (changed === 0) return;
+  const subject = formatCount(changed, 'existing znode looks', 'existing znodes look');
+  warn(`${subject} unfinished, as after an interrupted import. Only the command below finishes such znodes`);
 }
 
 export async function planFileImport(path: string, file: ChosenFile, context: PlanContext): Promise<Plan> {
@@ -48,6 +50,10 @@ export async function planFileImport(path: string, file: ChosenFile, context: Pl
     throw explainFailure(error, command);
   });
   for (const warning of describeSkipped(plan)) warn(warning);
+  warnOfUnfinished(plan, context);
+  // A user who selects the parent of a deleted tree may expect the tree to appear below it.
+  if (plan.source !== path && plan.changeCount > 0 && (await readStat(session, path)) !== null)
+    warn(`This puts the children of "${plan.source}" directly in "${path}". To keep them apart, enter a new path`);
   await rehearsePlan(plan, 'none', context);
   const count = plan.changeCount > 0 ? plan.changeCount + plan.parents.length : 0;
   return {
@@ -58,7 +64,10 @@ export async function planFileImport(path: string, file: ChosenFile, context: Pl
     command,
     findRisks: plan.findRisks,
     async apply() {
-      return `Imported to ${path}: ${formatNodeCount(await writePlan(plan, 'none', context))}`;
+      warnOfUnfinished(plan, context);
+      const written = await writePlan(plan, 'none', context);
+      if (written < count) warn(`Another client has created ${formatNodeCount(count - written)} since the preview`);
+      return `Imported to ${path}: ${formatNodeCount(written)}`;
     },
   };
 }

@@ -2,7 +2,7 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
-import { cmd, type Advice } from '../../runtime/text/suggestion.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { ApplicationCheck, findChange, isSecret, previewWrite, writeNode, type Risk } from '../../znodes/index.js';
 import type { Stat, ZooKeeperSession } from '../../zookeeper/index.js';
 import { checkFileSize, type ChosenFile } from './chosen-file.js';
@@ -17,8 +17,7 @@ async function checkUnchanged(session: ZooKeeperSession, path: string, previewed
 }
 
 export async function planUpload(path: string, file: ChosenFile, { session }: PlanContext): Promise<Plan> {
-  const command: Advice = cmd`zkd znode set ${path} --file ${file.name}`;
-  checkFileSize(file, command);
+  checkFileSize(file);
   const request = { path, data: file.content, version: undefined, create: false };
   const { stat } = await previewWrite(session, request);
   const wasSecret = await isSecret(session, path);
@@ -31,7 +30,7 @@ export async function planUpload(path: string, file: ChosenFile, { session }: Pl
     summary: `Replace the znode's ${formatCount(stat.dataLength, 'byte')} with the file's ${newSize}`,
     count: 1,
     lineCount: 0,
-    notes: ['The bytes are stored as they are, even if the present data is compressed.'],
+    notes: ['The bytes are stored as they are, even if the current data is compressed.'],
     command: cmd`zkd znode set ${path} --file ${file.name} --version ${stat.version}`,
     async findRisks() {
       const isOpened = wasSecret && !(await isSecret(session, path));

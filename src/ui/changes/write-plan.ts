@@ -1,6 +1,7 @@
 /** Rehearses and applies the plan of a copy or a restore. */
 import { counterWarnings } from '../../cli/render/counters.js';
 import { versionWarnings } from '../../cli/render/versions.js';
+import { describeUnfinished } from '../../cli/render/znode.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { rehearse, type CounterReport, type RevertPlan, type VersionReport } from '../../znodes/index.js';
 import type { PlanContext } from './plan.js';
@@ -37,7 +38,8 @@ export async function writePlan(
   const onVersions = (report: VersionReport): void => {
     for (const warning of versionWarnings(report)) warn(warning);
   };
-  const result = await plan.write({ counters, signal, onNode, onVersions });
+  const onUnfinished = (paths: readonly string[]): void => warn(describeUnfinished(paths, 'Run the command below'));
+  const result = await plan.write({ counters, signal, onNode, onVersions, onUnfinished });
   for (const warning of counterWarnings(result.counters)) warn(warning);
   return result.created + result.changed + result.parents.length;
 }

@@ -14,14 +14,22 @@ import type { Download } from './download.js';
 
 type Records = AsyncGenerator<LiveRecord, void, undefined>;
 
+const USE_CREDENTIALS = 'Run the command below, with credentials that have the read and admin permissions';
+
 function unreadableError(path: string, part: string): ZkdError {
   return new ZkdError('denied', `Access control denies reading ${part} of znode "${path}"`, {
-    suggestions: ['Run the command with credentials that have the read and admin permissions'],
+    suggestions: [USE_CREDENTIALS],
   });
 }
 
 function digestError(path: string): ZkdError {
-  return new ZkdError('refused', `The ACL of "${path}" has a digest entry, and the web UI never sends password hashes`);
+  return new ZkdError(
+    'refused',
+    `The ACL of "${path}" has a digest entry, and the web UI never sends password hashes`,
+    {
+      suggestions: [USE_CREDENTIALS],
+    },
+  );
 }
 
 /** Yields the records, and throws at the first one that is not as it is stored. */

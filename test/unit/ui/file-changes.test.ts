@@ -67,10 +67,10 @@ describe.each(['upload', 'import'] as const)('an %s', (kind) => {
     await expect(apply(shown)).rejects.toMatchObject({ code: 'refused' });
   });
 
-  it('rejects a file above the limit by its size, and names the command', async () => {
+  it('rejects a file above the limit by its size, and names a command only if that has no such limit', async () => {
     const error = await preview(kind, '/app/a', Buffer.alloc(0), MAX_FILE_BYTES + 1).catch((cause: unknown) => cause);
-    expect(error).toMatchObject({ message: "The file is larger than the web UI's limit of 64 MB" });
-    expect(JSON.stringify(error)).toMatch(/zkd znode (set|import) .*'my file'/);
+    expect(error).toMatchObject({ message: 'The file is larger than the limit of 64 MB' });
+    expect(JSON.stringify(error).includes('zkd znode')).toBe(kind === 'import');
   });
 
   it('rejects a file that has arrived only in part', async () => {
@@ -195,6 +195,37 @@ describe('an import', () => {
     const ifSame = await preview('import', '/app/a', file);
     await world.session.set('/app/a', Buffer.from('other'));
     expect(await preview('import', '/app/a', file)).toEqual({ ...ifSame, id: expect.any(String) as string });
+  });
+
+  it('warns if the children of the exported root go into another znode that exists', async () => {
+    const file = await exportOf('/app');
+    expect((await preview('import', '/', file)).warnings.join()).toContain('children of "/app" directly in "/"');
+  });
+
+  it('says so if another client has imported the same file since the preview', async () => {
+    const file = await exportOf('/app');
+    const first = await preview('import', '/copy', file);
+    const second = await preview('import', '/copy', file);
+    await apply(first);
+    expect((await apply(second)).warnings.join()).toContain('Another client has created 3 znodes');
+  });
+
+  it('names the znodes that an interruption leaves with temporary ACLs, also in the terminal and after a retry', async () => {
+    for (let index = 0; index < 300; index += 1) world.server.put(`/app/a/${index}`, { data: 'x'.repeat(10_000) });
+    await world.session.setAcl('/app/a', parseAcl('world:anyone:r'));
+    const file = await exportOf('/app/a');
+    const stop = new AbortController();
+    const reports: string[] = [];
+    context = createContext({ stopSignal: stop.signal, report: (text) => void reports.push(text) });
+    const shown = await preview('import', '/copy', file);
+    world.server.onRequest = () => {
+      if (pathsBelow('/copy').length > 1) stop.abort(new Error('Interrupted'));
+    };
+    expect((await apply(shown)).warnings.join()).toContain('may still have temporary ACL entries: /copy');
+    expect(reports.join('\n')).toMatch(/temporary ACL entries[^]*zkd znode import/);
+    context = createContext();
+    await world.session.delete('/copy/0');
+    expect((await apply(await preview('import', '/copy', file))).warnings.join()).toContain('looks unfinished');
   });
 
   it('counts the size after unpacking', async () => {

@@ -44,7 +44,7 @@ function StepContent({ state }: { readonly state: ChangeState }) {
         </label>
       );
     case 'done':
-      return <ChangeOutcome outcome={state.outcome} />;
+      return <ChangeOutcome outcome={state.outcome} command={state.preview.command} />;
   }
 }
 

@@ -37,12 +37,13 @@ export function ChangePreview({ preview }: { readonly preview: Preview }) {
       {diff && <ValueDiff {...diff} />}
       <Warnings texts={warnings} />
       {count > 0 && notes.length > 0 && <p class="faint">{notes.join(' ')}</p>}
-      {count > 0 && <Command text={command} />}
+      {(count > 0 || warnings.length > 0) && <Command text={command} />}
     </>
   );
 }
 
-export function ChangeOutcome({ outcome }: { readonly outcome: AppliedChange }) {
+/** Shows the command only with warnings, which may refer to it. */
+export function ChangeOutcome({ outcome, command }: { readonly outcome: AppliedChange; readonly command: string }) {
   const { summary, problem, failures, omittedFailures, warnings } = outcome;
   return (
     <>
@@ -61,6 +62,7 @@ export function ChangeOutcome({ outcome }: { readonly outcome: AppliedChange }) 
         </ul>
       )}
       <Warnings texts={warnings} />
+      {warnings.length > 0 && <Command text={command} />}
     </>
   );
 }

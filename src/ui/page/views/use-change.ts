@@ -23,7 +23,7 @@ export type ChangeState =
   | { readonly step: 'planning' }
   | { readonly step: 'preview'; readonly preview: Preview; readonly problem?: Problem }
   | { readonly step: 'applying'; readonly preview: Preview; readonly nodes: number }
-  | { readonly step: 'done'; readonly outcome: AppliedChange };
+  | { readonly step: 'done'; readonly preview: Preview; readonly outcome: AppliedChange };
 
 interface Results {
   readonly preview: Preview;
@@ -90,7 +90,7 @@ export function useChange() {
     const timer = setInterval(() => void showProgress(), PROGRESS_INTERVAL_MS);
     const response = await send('apply', { id, confirmation });
     clearInterval(timer);
-    if ('result' in response) setState({ step: 'done', outcome: response.result });
+    if ('result' in response) setState({ step: 'done', preview, outcome: response.result });
     // After a lost connection, the same plan can be sent again: the server applies it only once.
     else if (response.problem.code === 'gone') setState({ step: 'preview', preview, ...response });
     else setState({ step: 'form', ...response });
