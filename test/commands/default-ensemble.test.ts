@@ -37,6 +37,7 @@ describe('beside an ensemble without containers', () => {
     const result = await world.contact(line);
     expect(result).toMatchObject({ exitCode: 2, opened: [] });
     expect(result.stderr).toContain('several ensembles');
+    expect(result.stderr).toContain('export ZKD_CLUSTER=NAME');
   });
 });
 

@@ -70,7 +70,7 @@ export async function selectCluster(engine: () => Promise<Engine>, selection: Se
     });
   if (selection.prompt) return selection.prompt(names);
   throw new ZkdError('usage', `There are several ensembles: choose one of ${names.join(', ')}`, {
-    suggestions: ['--cluster NAME'],
+    suggestions: ['--cluster NAME', 'To select one for all commands in this shell: export ZKD_CLUSTER=NAME'],
     details: { clusters: names },
   });
 }
