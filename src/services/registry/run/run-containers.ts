@@ -10,6 +10,7 @@ import { retryUntil } from '../../../runtime/async/retry-until.js';
 import type { ChangePlan } from '../../../runtime/change.js';
 import { describeFailedRollback, failedRollbacksOf, rollBack } from '../../../runtime/rollback.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
+import { describeOtherOwner } from '../records/container-owner.js';
 import { RUN_LABEL } from '../records/ownership.js';
 import { findDefaultPort } from './default-port.js';
 import { describeOverrides } from './reserved-settings.js';
@@ -93,8 +94,11 @@ async function planWithPort(request: RunRequest, context: RunContext): Promise<C
   const all = await engine.listContainers({});
   const { conflicts, leftBehind } = await findConflicts(request, all, engine);
   const existing = all.filter(({ id }) => !leftBehind.some((container) => container.id === id));
-  if (conflicts.length > 0)
-    throw nameConflictError(conflicts, await adviseOnConflicts(request, conflicts, existing, engine));
+  if (conflicts.length > 0) {
+    const suggestions = await adviseOnConflicts(request, conflicts, existing, engine);
+    const otherOwners = new Map(existing.map((found) => [found.name, describeOtherOwner(found, request.owner ?? {})]));
+    throw nameConflictError(conflicts, suggestions, otherOwners);
+  }
   const plan = planRun(request, existing);
   checkNoneReplaced(plan, existing);
   if (plan.surplus.length > 0)

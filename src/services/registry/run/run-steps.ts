@@ -101,13 +101,22 @@ export function conflictOf(
   return differs.length > 0 ? [{ container: name, differs }] : [];
 }
 
-/** Returns the error for conflicting containers, which are never removed or replaced automatically. */
-export function nameConflictError(conflicts: readonly Conflict[], suggestions: readonly Suggestion[] = []): ZkdError {
-  const lines = conflicts.map(({ container, differs }) =>
-    differs === null
-      ? `Container "${container}" was not created by zkd containers run`
-      : `Container "${container}" was created with different settings: ${differs.join(', ')}`,
-  );
+function describeConflict({ container, differs }: Conflict, owner: string | undefined): string {
+  if (differs === null) return `Container "${container}" was not created by zkd containers run`;
+  const ownership = owner === undefined ? '' : `belongs to ${owner}, and `;
+  return `Container "${container}" ${ownership}was created with different settings: ${differs.join(', ')}`;
+}
+
+/**
+ * Returns the error for conflicting containers, which are never removed or replaced automatically. `otherOwners` has
+ * the ZooKeeper of each container that does not belong to the selected one.
+ */
+export function nameConflictError(
+  conflicts: readonly Conflict[],
+  suggestions: readonly Suggestion[] = [],
+  otherOwners: ReadonlyMap<string, string | undefined> = new Map(),
+): ZkdError {
+  const lines = conflicts.map((conflict) => describeConflict(conflict, otherOwners.get(conflict.container)));
   return new ZkdError('conflict', lines.join('\n'), {
     suggestions: ['--name ANOTHER', ...suggestions],
     details: { reason: 'name-taken', conflicts },
