@@ -101,9 +101,13 @@ export function zooKeeperPreset(): ImagePreset {
 }
 
 const pullForbiddenError = (reference: string): ZkdError =>
-  new ZkdError('engine-unavailable', `it is not on this engine, and --pull never forbids pulling`, {
-    details: { image: reference },
-  });
+  new ZkdError(
+    'engine-unavailable',
+    'it is not on this engine, and pulling is disabled (--pull or ZKD_PULL is "never")',
+    {
+      details: { image: reference },
+    },
+  );
 
 /** Returns the engine's own message if there is one. */
 function reasonOf(failure: unknown): string {

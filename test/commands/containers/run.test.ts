@@ -512,6 +512,23 @@ describe('a repeated containers run', () => {
     });
   });
 
+  it('names the other ensemble that owns a running container, and suggests a removal that works', async () => {
+    await run(['web:1']);
+    await world.up({ name: 'other', explicitSettings: { size: 1, clientPort: 13_181 } });
+    const { exitCode, stderr } = await run(['--cluster', 'other', 'web:1']);
+    expect(exitCode).toBe(4);
+    expect(stderr).toContain('Container "web-1" belongs to ensemble "zk", and was created with different settings: ');
+    const [, words = ''] = /To remove the service: zkd containers rm (.*)/.exec(stderr) ?? [];
+    expect(await runCommand('containers:rm', words.split(' '), world)).toMatchObject({ exitCode: 0 });
+    expect(await run(['--cluster', 'other', 'web:1'])).toMatchObject({ exitCode: 0 });
+  });
+
+  it('says that pulling is disabled if the image is missing', async () => {
+    const { exitCode, stderr } = await run(['--pull', 'never', 'web:2']);
+    expect(exitCode).toBe(5);
+    expect(stderr).toContain('it is not on this engine, and pulling is disabled (--pull or ZKD_PULL is "never")');
+  });
+
   it.each([undefined, 'not JSON', '7'])(
     'reports a conflict with a container that it did not create (%s), and creates nothing',
     async (label) => {

@@ -149,7 +149,7 @@ describe('an image that is not available', () => {
   it.each([
     ['that is requested and missing', ['--image', 'zookeeper:3.9'], 'pull access denied for zookeeper'],
     ['that must be pulled', ['--pull', 'always'], 'pull access denied for zookeeper'],
-    ['that must not be pulled', ['--pull', 'never', '--image', 'zookeeper:3.9'], '--pull never'],
+    ['that must not be pulled', ['--pull', 'never', '--image', 'zookeeper:3.9'], 'pulling is disabled'],
   ])('%s: exits with 5, reports the reason and creates nothing', async (_, flags, message) => {
     const name = ensembles.name();
     const engine = await openEngineWithRegistry('pull access denied for zookeeper');
