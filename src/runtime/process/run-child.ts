@@ -38,6 +38,10 @@ export interface StartedChild {
   readonly end: Promise<ChildExit>;
 }
 
+/** Returns why a command did not start. EACCES can also mean that a folder on its path cannot be searched. */
+const describeSpawnError = ({ code, message }: NodeJS.ErrnoException): string =>
+  code === 'EACCES' ? 'the file is not executable, or access to it is denied' : message;
+
 /** Starts a command that writes to this process's own output. */
 export function startChild({
   command: [file, ...args],
@@ -55,7 +59,7 @@ export function startChild({
   });
   const end = new Promise<ChildExit>((resolve) => {
     child.once('error', (error: NodeJS.ErrnoException) => {
-      resolve({ exitCode: error.code === 'ENOENT' ? 127 : 126, startError: error.message });
+      resolve({ exitCode: error.code === 'ENOENT' ? 127 : 126, startError: describeSpawnError(error) });
     });
     child.once('close', (code, signal) => {
       const signalNumber = signal ? constants.signals[signal] : 0;

@@ -85,9 +85,8 @@ describe('lock run', () => {
     ]);
     expect({ exitCode, stdout }).toEqual({ exitCode: code, stdout: '' });
     const [file = ''] = command;
-    expect(stderr).toBe(
-      code === 143 ? '' : `Error: Cannot run "${file}": spawn ${file} ${code === 127 ? 'ENOENT' : 'EACCES'}\n`,
-    );
+    const reason = code === 127 ? `spawn ${file} ENOENT` : 'the file is not executable, or access to it is denied';
+    expect(stderr).toBe(code === 143 ? '' : `Error: Cannot run "${file}": ${reason}\n`);
     expect(await readResult()).toMatchObject({ source: 'child', code, reason: 'ended' });
   });
 
