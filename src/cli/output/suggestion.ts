@@ -87,10 +87,14 @@ function changesOneSide(words: CommandLine): boolean {
   return command?.topic === 'znode' && isChanging(command) && !takesTwoSides(command);
 }
 
+/** Whether the command traces a folder of saved logs. It then rejects an ensemble's name and other targets. */
+const tracesFolder = ({ nameWords, args }: ZkdCommandLine): boolean =>
+  nameWords.join(' ') === 'cluster trace' && args.includes('--from-dir');
+
 function addTarget(words: CommandLine, target: CommandTarget, side: number): CommandLine {
   if (words[0] === 'docker') return addEngine(words, engineOfSide(target, side));
   const suggested = splitCommand(words);
-  if (!suggested) return words;
+  if (!suggested || tracesFolder(suggested)) return words;
   const targetFlags = flagsFor(suggested, target);
   const sides = takesTwoSides(suggested) ? [targetFlags] : sidesOf(targetFlags);
   const ofRemote = adaptToRemote(suggested, sides[side] ?? sides[0] ?? targetFlags, target);

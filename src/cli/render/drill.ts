@@ -27,7 +27,7 @@ const COLUMNS: readonly Column<ScenarioResult>[] = [
     cell: ({ leaderBefore, leaderAfter }) => `${leaderBefore ?? 'none'} -> ${leaderAfter ?? 'none'}`,
   },
   { title: 'OUTAGE', cell: ({ outageMs }) => formatDuration(outageMs) },
-  { title: 'WHOLE AFTER', dropOrder: 5, cell: ({ wholeAfterMs }) => formatDuration(wholeAfterMs) },
+  { title: 'IN SYNC AFTER', dropOrder: 5, cell: ({ wholeAfterMs }) => formatDuration(wholeAfterMs) },
   { title: 'ACKNOWLEDGED', dropOrder: 1, cell: ({ acknowledged }) => String(acknowledged) },
   { title: 'UNKNOWN', dropOrder: 3, cell: ({ unknown }) => String(unknown) },
   { title: 'LOST', cell: ({ lost }) => String(lost ?? '?') },

@@ -36,6 +36,8 @@ type DrillContext = UpContext & { readonly openSession: OpenSession };
 export type DrillProgress = (finished: readonly ScenarioResult[]) => Promise<void>;
 
 interface DrillPlan extends ChangePlan<DrillResult> {
+  /** Whether the ensemble belongs to a `cluster run`, which removes it when its command ends. */
+  readonly isTemporary: boolean;
   readonly apply: (onProgress?: DrillProgress) => Promise<DrillResult>;
 }
 
@@ -66,6 +68,7 @@ export async function planDrill(request: DrillRequest, context: DrillContext): P
     declinedError: new ZkdError('refused', 'The drill was not confirmed'),
   };
   return {
+    isTemporary: observed.record.owner !== undefined,
     questions: [question],
     preview: () => ({ cluster: name, passed: false, scenarios: [], dryRun: true, tookMs: 0 }),
     apply: (onProgress) => runDrill({ ...request, onProgress }, context),

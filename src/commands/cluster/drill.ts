@@ -38,8 +38,8 @@ A COMMAND runs once per scenario, with the variables of "cluster env". It must s
       command: '<%= config.bin %> cluster drill zk --scenario kill-leader --hold 2s --yes',
     },
     {
-      description: 'Run your test during a fault',
-      command: '<%= config.bin %> cluster drill zk --scenario pause-follower --hold 2s --yes -- make test',
+      description: 'Run a test that stays connected during a fault',
+      command: '<%= config.bin %> cluster drill zk --scenario pause-follower --hold 2s --yes -- ./my-test',
     },
   ];
   static override args = requiredClusterArgument;
@@ -99,7 +99,7 @@ A COMMAND runs once per scenario, with the variables of "cluster env". It must s
       return result;
     }
     if (!result.passed) setExitCode('negative');
-    this.output.suggestNext(cmd`zkd cluster trace ${name}`);
+    if (!plan.isTemporary) this.output.suggestNext(cmd`zkd cluster trace ${name}`);
     return result;
   }
 }

@@ -24,7 +24,11 @@ function withCommonFirst<Flags extends Readonly<Record<string, object>>>(flags: 
   const others = Object.fromEntries(Object.entries(flags).filter(([name]) => !COMMON_FLAGS.includes(name)));
   // Unlike `cluster up`, this command never converts an existing ensemble.
   const secure = { ...common['secure'], summary: 'Require mutual TLS from members and clients.' };
-  return { ...common, secure, ...advanced(others) } as unknown as Flags;
+  const clientPort = {
+    ...common['client-port'],
+    summary: `First of the members' consecutive host ports. [default: auto with a COMMAND, else as for "cluster up"]`,
+  };
+  return { ...common, secure, 'client-port': clientPort, ...advanced(others) } as unknown as Flags;
 }
 
 const replaceHost = { ...UpCommand.flags['replace-host'], hidden: true };

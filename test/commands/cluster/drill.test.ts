@@ -1,6 +1,8 @@
+import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { renderJunit } from '../../../src/cli/render/drill.js';
 import { longestGap, notRunResult } from '../../../src/cluster/drill/scenarios.js';
+import { describeCurrentProcess } from '../../../src/cluster/observe/process-owner.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 import { runCommand } from '../../support/run-command.js';
@@ -17,6 +19,35 @@ it('drill reports a failed scenario without repeating "failed"', async () => {
     world,
   );
   expect(stderr).toMatch(/^Failed while running scenario kill-leader \([^)]+\)$/m);
+});
+
+describe('the report of a failed drill', () => {
+  const FAILING = ['zk', '--yes', '--scenario', 'kill-leader', '--wait-ready', '--', 'false'];
+
+  it('has a column for the time until all members were in sync, and suggests a trace', async () => {
+    const world = createWorld();
+    await world.up();
+    const { stdout, stderr } = await runCommand('cluster:drill', FAILING, world);
+    expect(stdout).toMatch(/OUTAGE +IN SYNC AFTER +ACKNOWLEDGED/);
+    expect(stderr).toContain('next: zkd cluster trace zk');
+  });
+
+  it('suggests no trace of an ensemble that cluster run will remove', async () => {
+    const world = createWorld();
+    await world.up({ owner: JSON.stringify(await describeCurrentProcess(world.engine)) });
+    const { exitCode, stderr } = await runCommand('cluster:drill', FAILING, world);
+    expect(exitCode).toBe(10);
+    expect(stderr).not.toContain('cluster trace');
+  });
+});
+
+it('drill says that a test file is not executable', async () => {
+  const world = createWorld();
+  await world.up();
+  const file = fileURLToPath(import.meta.url);
+  const args = ['zk', '--yes', '--scenario', 'kill-leader', '--', file];
+  const { stderr } = await runCommand('cluster:drill', args, world);
+  expect(stderr).toContain(`Cannot run "${file}": the file is not executable`);
 });
 
 describe('a drill with a command that exits at once', () => {

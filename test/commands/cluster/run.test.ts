@@ -1,8 +1,12 @@
-import { beforeEach, describe, expect, it } from 'vitest';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { describeCurrentProcess } from '../../../src/cluster/observe/process-owner.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { createWorld, type World } from '../../support/worlds/ensemble-world.js';
 import { FakeWatchdog } from '../../fakes/fake-watchdog.js';
+import { flagsOf, loadCommand } from '../../support/commands.js';
 import { runCommand, runJson } from '../../support/run-command.js';
 
 useFakeHostPorts();
@@ -17,6 +21,19 @@ describe('cluster run', () => {
     const { document, exitCode } = await runJson('cluster:run', ['ci', '--size', '1', '--ephemeral'], world);
     expect(exitCode).toBe(0);
     expect(document).toMatchObject({ changed: true, cluster: { name: 'ci', leader: 1 } });
+  });
+
+  it.each([[[]], [['ci']], [['--cluster', 'ci']]])('suggests a trace of the saved logs: %j', async (args) => {
+    const folder = await mkdtemp(join(tmpdir(), 'zkd-run-'));
+    onTestFinished(() => rm(folder, { recursive: true }));
+    const { stderr } = await runCommand('cluster:run', [...args, '--logs', folder, '--', 'false'], world);
+    expect(stderr).toContain(`the logs are in ${folder}\n`);
+    expect(stderr).toContain(`To see the elections: zkd cluster trace --from-dir ${folder}\n`);
+  });
+
+  it('says in its help that a command gets free ports', async () => {
+    const flags = flagsOf(await loadCommand('cluster:run'));
+    expect(flags['client-port']?.summary).toContain('[default: auto with a COMMAND, ');
   });
 
   it('exits with 4 if an ensemble of that name exists, or only its volumes', async () => {

@@ -17,6 +17,7 @@ import type { UpRequest } from '../../plan/up-request.js';
 import { issueRunUser, removeRunFiles, withRunFiles } from '../users/run-user.js';
 import { stopDependents } from './run-dependents.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../../action-context.js';
 
 export const generateRunName = (): string => `run-${randomBytes(4).toString('hex')}`;
@@ -84,7 +85,8 @@ async function finishRun(
 async function tryExportLogs(name: string, directory: string, context: ActionContext): Promise<void> {
   try {
     const { dir } = await exportEnsemble({ name, directory, members: [] }, context);
-    context.observer.warn(`The run failed; the logs are in ${dir}`);
+    const trace = cmd`zkd cluster trace --from-dir ${dir}`;
+    context.observer.warn(advice`The run failed; the logs are in ${dir}\nTo see the elections: ${trace}`);
   } catch (error) {
     context.observer.warn(`The logs could not be exported: ${messageOf(error)}`);
   }
