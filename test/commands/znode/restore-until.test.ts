@@ -47,6 +47,15 @@ describe('znode restore --until', () => {
       expect(await tree.restore(`/app ${kind} ${range} --yes`)).toMatchObject({ exitCode: 3 });
     });
 
+    it('suggests the command that lists the zxids if nothing starts at the given one', async () => {
+      const tree = createConfiguration();
+      const zxid = formatHex(tree.zxid);
+      tree.put('/elsewhere', '', admin);
+      const { exitCode, stderr } = await tree.restore(`/app ${kind} --before ${zxid} --yes`);
+      expect(exitCode).toBe(3);
+      expect(stderr).toMatch(/To find the zxid of the [a-z ]+: zkd znode history \/app --recursive --from-/);
+    });
+
     it('stops at a gap in the range, but not at one after it', async () => {
       const tree = createConfiguration();
       const first = tree.remove('/app/conf/a');

@@ -1,5 +1,6 @@
 /** Plans `znode restore --changed`: reverts what one change has written, and nothing else. */
 import { ZkdError } from '../../../errors.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { step } from '../../../runtime/step-observer.js';
 import { absolutePath, isWithin, planUnwrite, relativePath, type UnwritePlan } from '../../../znodes/index.js';
 import { formatHex } from '../../../zookeeper/index.js';
@@ -14,6 +15,8 @@ interface ChangeUndoRequest {
   /** The root of the tree, relative to the chroot of the session. */
   readonly path: string;
   readonly origin: HistoryOrigin;
+  /** The flags that select the origin in a suggested command. */
+  readonly fileFlags?: readonly string[];
   readonly acceptDataLoss: boolean;
   /** The first transaction of the change. */
   readonly zxid: bigint;
@@ -77,13 +80,14 @@ class OtherWrites {
   }
 }
 
-function noChangeError({ path, zxid, until }: ChangeUndoRequest): ZkdError {
+function noChangeError({ path, zxid, until, fileFlags = [] }: ChangeUndoRequest): ZkdError {
   const message =
     until === undefined
       ? `No change at or below "${path}" starts at ${formatHex(zxid)}`
       : `The session of ${formatHex(zxid)} changed nothing at or below "${path}" until ${formatHex(until)}`;
+  const history = cmd`zkd znode history ${path} --recursive ${fileFlags}`;
   return new ZkdError('not-found', message, {
-    suggestions: ['Use "znode history --recursive" with the same files to find the zxid of the change'],
+    suggestions: [advice`To find the zxid of the change: ${history}`],
     details: { path },
   });
 }

@@ -1,6 +1,7 @@
 /** Plans `znode restore --deleted`: finds a deletion in the logs, and creates exactly its znodes again. */
 import { ZkdError } from '../../../errors.js';
 import { step } from '../../../runtime/step-observer.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { absolutePath, planUndelete, type UndeletePlan } from '../../../znodes/index.js';
 import { formatHex } from '../../../zookeeper/index.js';
 import { chooseUndo, type UndoChoice } from '../deletions/choose-undo.js';
@@ -21,6 +22,8 @@ interface UndoRequest {
   /** The root of the tree, relative to the chroot of the session. */
   readonly path: string;
   readonly origin: HistoryOrigin;
+  /** The flags that select the origin in a suggested command. */
+  readonly fileFlags?: readonly string[];
   readonly acceptDataLoss: boolean;
   /** Returns the zxid at which the deletion starts. */
   readonly findStart: (source: DataSource) => Promise<bigint>;
@@ -58,9 +61,11 @@ function explainNoDeletion({ path, until }: UndoRequest, zxid: bigint, { ephemer
 }
 
 function nothingDeletedError(request: UndoRequest, zxid: bigint, past: PastDeletion): ZkdError {
+  const { path, fileFlags = [] } = request;
+  const history = cmd`zkd znode history ${path} --recursive ${fileFlags}`;
   return new ZkdError('not-found', explainNoDeletion(request, zxid, past), {
-    suggestions: ['Use "znode history --recursive" with the same files to find the zxid of the first delete'],
-    details: { path: request.path },
+    suggestions: [advice`To find the zxid of the first delete: ${history}`],
+    details: { path },
   });
 }
 
