@@ -59,7 +59,7 @@ export function renderChecks(checks: readonly Check[], style: Style): string[] {
 
 /**
  * Lists the checks like {@link renderChecks}, but only counts the harmless messages. `foldsUnknown` does the same with
- * the checks that could not be made. This format is used for pipes and saved logs.
+ * the checks that could not run. This format is used for pipes and saved logs.
  */
 export function renderResults(checks: readonly Check[], foldsUnknown: boolean, style: Style): string[] {
   // The row of a client's log is all that the report says about that log.
@@ -80,10 +80,10 @@ export function renderResults(checks: readonly Check[], foldsUnknown: boolean, s
   ];
 }
 
-/** Counts the checks that could not be made, and prints once each fix that would enable some of them. */
+/** Counts the checks that could not run, and prints once each fix that would enable some of them. */
 function renderUnknownCount(checks: readonly Check[], style: Style): string[] {
   if (checks.length === 0) return [];
-  const count = `${formatCount(checks.length, 'check')} could not be made`;
+  const count = `${formatCount(checks.length, 'check')} could not run`;
   const fixes = new Set(checks.flatMap(({ cures }) => cures));
   return [
     `${renderStatus('unknown', style)}  ${count} ${style.faint('(--all shows each check)')}`,

@@ -80,7 +80,7 @@ function describeServing(facts: Facts, checks: readonly CheckFinding[], problems
     return report('degraded', `, but the leader has only ${followers} of ${facts.voters - 1} followers`);
   if (urgent.length > 0) return report('serving', ', but there are signs of a recent problem');
   const skipped = checks.filter((check) => check.status === 'unknown' && !needsOnlyDeep(check)).length;
-  const notes = [describeWarnings(problems), skipped > 0 ? `. ${formatCount(skipped, 'check')} could not be made` : ''];
+  const notes = [describeWarnings(problems), skipped > 0 ? `. ${formatCount(skipped, 'check')} could not run` : ''];
   const isVerified = facts.servers.filter(({ hasCommitted }) => hasCommitted).length >= facts.voters;
   return report(isVerified ? 'healthy' : 'serving', notes.join(''));
 }

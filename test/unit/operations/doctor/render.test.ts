@@ -28,9 +28,9 @@ it('the summary lists failures first, and folds the other checks', () => {
   ]);
 });
 
-it('the report for a pipe counts the checks that could not be made, and keeps what would enable them', () => {
+it('the report for a pipe counts the checks that could not run, and keeps what would enable them', () => {
   expect(renderResults(CHECKS, true, plain)).toEqual([
-    'unknown  2 checks could not be made (--all shows each check)',
+    'unknown  2 checks could not run (--all shows each check)',
     '         → Pass --docker-host',
     'pass     quorum   three serve',
     'pass     release  it is current',
