@@ -19,8 +19,9 @@ jobs:
           zkd containers run --service shop --name "$ZKD_CLUSTER-shop"
           --port 80 --replicas 2 --wait nginx:1.28
       - run: zkd containers ls
+      - run: zkd cluster env --format github
       - run: make test
       - if: always()
         run: zkd cluster down "$ZKD_CLUSTER" --volumes --force
       - if: always()
-        run: zkd containers rm shop --force --missing-ok
+        run: zkd containers rm shop --force --volumes --missing-ok

@@ -55,6 +55,7 @@ describe("the log of the CI guide's job", () => {
   it('names the cause of each broken step, and shows no secret', async () => {
     expect(await fail('cluster up', 5, { ZKD_CLUSTER_IMAGE: 'zkdtest/missing:1' })).toContain('zkdtest/missing:1');
     await pass('cluster up');
+    expect(await fail('cluster env', 2, { GITHUB_ENV: '' })).toContain('GITHUB_ENV');
 
     const { log: connect } = await runScript('eval "$(zkd cluster env)"; echo "$ZKD_CONNECT"');
     const chroot = { ZKD_CONNECT: `${connect}/jobs/7` };

@@ -1,6 +1,8 @@
 /** A CI job that starts a service passes twice on the same engine. Each of its steps is a separate process. */
 // @module-tag gcc
-import { readFile, rm } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { parseEnv } from 'node:util';
 import { execa } from 'execa';
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -28,10 +30,10 @@ beforeEach(() => {
 });
 
 /** Runs a step in its own shell, and returns its stdout. Like a runner, it waits until the step's pipes are closed. */
-async function runStep(line: string): Promise<string> {
+async function runStep(line: string, variables: NodeJS.ProcessEnv = {}): Promise<string> {
   const env = { ZKD_CLUSTER: name, ZKD_CLUSTER_IMAGE: IMAGE, ZKD_CLIENT_PORT: 'auto', ZKD_SIZE: '1' };
   const { stdout } = await execa('sh', ['-ec', line.replaceAll(/\bzkd /g, `${ZKD} `)], {
-    env,
+    env: { ...env, ...variables },
     stdin: 'ignore',
   });
   return stdout;
@@ -72,11 +74,20 @@ describe('a job with a service', () => {
     };
     const { steps } = workflow.jobs.test;
     const cleanUp = steps.filter((step) => step.if === 'always()');
+    const GITHUB_ENV = resolve('github.env');
+    await writeFile(GITHUB_ENV, '');
     let output = '';
     for (const { run = '' } of [...steps, ...cleanUp]) {
-      if (run === 'make test') await runStep(`zkd cluster stop ${name}`);
-      if (run.startsWith('zkd ')) output += await runStep(run.replace('nginx:1.28', image));
+      const variables: NodeJS.ProcessEnv = { ...parseEnv(await readFile(GITHUB_ENV, 'utf8')), GITHUB_ENV };
+      if (run === 'make test') {
+        expect(variables['ZKD_CONNECT']).toMatch(/:\d+$/);
+        await runStep(`zkd cluster stop ${name}`);
+      }
+      // Unlike the test's web server, ZooKeeper's image has anonymous volumes.
+      const line = run.replace('nginx:1.28', `${IMAGE} sleep 600`);
+      if (run.startsWith('zkd ')) output += await runStep(line, variables);
     }
+    expect(output).toContain('deleted the data in 6 anonymous volumes');
     expect(output).toContain(`${service}-2: removed`);
     expect(await listContainers('{{.Names}}')).toBe('');
     await expectNothingLeft(name);
