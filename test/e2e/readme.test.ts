@@ -10,16 +10,17 @@ const ensembles = useEnsembles();
 
 it('the README works from top to bottom, and prints what it shows', async () => {
   const name = ensembles.name();
-  const service = `${name}-shop`;
+  // With a longer name, the table would lose a column that the README shows.
+  const service = `${name}-bill`;
   ensembles.defer(() => removeContainers(`${service}-`));
   const page = readManual('README.md')
     .replaceAll(/\bzk\b/g, name)
-    .replaceAll(/\bshop\b/g, service);
+    .replaceAll(/\bbilling\b/g, service);
   const shown = readSteps(page.slice(page.indexOf('## Three commands')));
   const confirmed = shown.map((step) =>
     step.command.startsWith('zkd znode restore') ? { ...step, command: `${step.command}\ny` } : step,
   );
-  const [, ...cleanUp] = /To delete the service and the ensemble, run `([^`]+)` and `([^`]+)`/.exec(page) ?? [];
+  const [, ...cleanUp] = /\*\*Clean up\*\* with `([^`]+)` and `([^`]+)`/.exec(page) ?? [];
   const steps = [...confirmed, ...cleanUp.map((command) => ({ command, shown: [] }))];
   // Other tests share the engine and the ports, and no image can be pulled.
   const failures = await followSteps(steps, { ZKD_CLUSTER_IMAGE: IMAGE, ZKD_CLIENT_PORT: 'auto', ZKD_CLUSTER: name });
