@@ -64,7 +64,7 @@ export async function selectWithOwnLabel<Container extends ContainerSummary>(
 
 interface RemovalAdvice {
   readonly selectedRoot?: string;
-  /** Whether to skip the prompt, which protects a running service. The error must then name its ensemble. */
+  /** Whether to skip the prompt. It protects the running service of an ensemble that the user has not selected. */
   readonly force?: boolean;
 }
 

@@ -48,7 +48,7 @@ it.each([
   expect((await rollout(...target)).document['plan']).toEqual(['replace test']);
 });
 
-it("another ensemble's container is neither rolled out nor drained, and a conflict with it names that ensemble", async () => {
+it("another ensemble's container is neither rolled out, drained nor suggested for a forced removal", async () => {
   await run('shop', ...LIVE);
   const error = { code: 'not-found', message: expect.stringContaining('belongs to ensemble "live"') as string };
   expect((await rollout(...STAGING)).document).toMatchObject({ error });
@@ -56,7 +56,7 @@ it("another ensemble's container is neither rolled out nor drained, and a confli
   expect((await run('shop', ...STAGING)).document).toMatchObject({
     error: {
       message: error.message,
-      suggestions: ['--name ANOTHER', expect.stringMatching(/zkd containers rm web --cluster live --force$/)],
+      suggestions: ['--name ANOTHER', expect.stringMatching(/zkd containers rm web --cluster live$/)],
     },
   });
 });

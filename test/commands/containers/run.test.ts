@@ -512,14 +512,17 @@ describe('a repeated containers run', () => {
     });
   });
 
-  it('names the other ensemble that owns a running container, and suggests a removal that works', async () => {
+  it('names the other ensemble that owns a running container, and suggests a removal that needs a confirmation', async () => {
     await run(['web:1']);
     await world.up({ name: 'other', explicitSettings: { size: 1, clientPort: 13_181 } });
     const { exitCode, stderr } = await run(['--cluster', 'other', 'web:1']);
     expect(exitCode).toBe(4);
     expect(stderr).toContain('Container "web-1" belongs to ensemble "zk", and was created with different settings: ');
     const [, words = ''] = /To remove the service: zkd containers rm (.*)/.exec(stderr) ?? [];
-    expect(await runCommand('containers:rm', words.split(' '), world)).toMatchObject({ exitCode: 0 });
+    const remove = (...flags: string[]) => runCommand('containers:rm', [...words.split(' '), ...flags], world);
+    // A pasted suggestion must not remove the running service of another ensemble without a confirmation.
+    expect(await remove()).toMatchObject({ exitCode: 12 });
+    expect(await remove('--force')).toMatchObject({ exitCode: 0 });
     expect(await run(['--cluster', 'other', 'web:1'])).toMatchObject({ exitCode: 0 });
   });
 

@@ -1,6 +1,6 @@
 /** Suggests the rollout that would give existing containers the settings of a `containers run` command. */
 import { suggestServiceRemovals } from '../../../cluster/index.js';
-import { isUp, type ContainerSummary, type Engine, type HealthCheck } from '../../../engine/index.js';
+import type { ContainerSummary, Engine, HealthCheck } from '../../../engine/index.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { SERVICE_LABEL } from '../records/labels.js';
 import { belongsElsewhere } from '../records/container-owner.js';
@@ -26,8 +26,7 @@ export async function adviseOnConflicts(
 ): Promise<Suggestion[]> {
   const containers = existing.filter(({ name }) => conflicts.some(({ container }) => container === name));
   const foreign = containers.filter((container) => belongsElsewhere(container, request.owner ?? {}));
-  if (foreign.length > 0)
-    return suggestServiceRemovals(engine, foreign, { selectedRoot: request.owner?.root, force: foreign.some(isUp) });
+  if (foreign.length > 0) return suggestServiceRemovals(engine, foreign, { selectedRoot: request.owner?.root });
   const keys = new Set(conflicts.flatMap(({ differs }) => differs ?? ['unknown']));
   if ([...keys].some((key) => !CHANGEABLE_KEYS.has(key))) return removalAdvice(conflicts);
   const successors = await Promise.all(
