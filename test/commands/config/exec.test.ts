@@ -58,13 +58,13 @@ describe('config exec', () => {
   });
 
   it.each([
-    [127, '/no/such/command', 'ENOENT'],
-    [126, '/etc/passwd', 'EACCES'],
+    [127, '/no/such/command', 'spawn /no/such/command ENOENT'],
+    [126, '/etc/passwd', 'the file is not executable, or access to it is denied'],
   ])('exits with %i for %s', async (code, command, why) => {
     const { exitCode, stderr } = await world.run('exec', ['app', '--', command]);
     expect({ exitCode, stderr }).toEqual({
       exitCode: code,
-      stderr: `Error: Cannot run "${command}": spawn ${command} ${why}\n`,
+      stderr: `Error: Cannot run "${command}": ${why}\n`,
     });
   });
 

@@ -129,10 +129,7 @@ it('of a command that does not exist fails like an unknown command', async () =>
 it.each([
   ['lb rm', /only your own load balancer, pass --cluster\. .* if it can verify the owner/],
   ['znode watch', /for a children event, the children's names, one per line/],
-  [
-    'doctor',
-    /--exec-via COMMAND .*? with \/bin\/sh, and replaces %h with the host, %p with the client port, and %% with/,
-  ],
+  ['doctor', /--exec-via COMMAND .*? \/bin\/sh command.*? %h is the host, %p the client port, and %% is %/],
 ])('of %s states the rule %s', async (command, rule) => {
   const { stdout } = await shown(...command.split(' '), '--help-all');
   expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(rule);
