@@ -9,13 +9,16 @@ import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
 import { rehearsePlan, writePlan } from './write-plan.js';
 
+const NOT_IMPORTED = 'The file cannot be imported.';
+
 /** Says that nothing is imported if some znodes cannot be written. The command would import the others. */
 function explainFailure(error: unknown, command: Advice): unknown {
-  const isPartial = error instanceof ZkdError && hasCode(error, 'partial');
-  if (!isPartial && !hasReason(error, 'invalid-export')) return error;
-  const message = `The file cannot be imported. ${messageOf(isPartial ? error.cause : error)}`;
-  if (!isPartial) return (error as ZkdError).with({ message });
-  return new ZkdError('refused', message, { suggestions: ['To import the other znodes, use the command:', command] });
+  if (!(error instanceof ZkdError)) return error;
+  if (hasReason(error, 'invalid-export')) return error.with({ message: `${NOT_IMPORTED} ${error.message}` });
+  if (!hasCode(error, 'partial')) return error;
+  return new ZkdError('refused', `${NOT_IMPORTED} ${messageOf(error.cause)}`, {
+    suggestions: ['To import the other znodes, use the command:', command],
+  });
 }
 
 /** Returns a warning for each kind of znode in the file that is not written. */
