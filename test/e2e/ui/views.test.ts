@@ -293,7 +293,7 @@ describe('the web UI', () => {
     };
     await expectWarningOfLs(`${service}-2`);
     await docker('kill', `${service}-1`);
-    await removeTree(session, '/dead');
+    await succeed(['znode', 'rm', '/dead', '--recursive', '--yes'], { env });
     await expectWarningOfLs(`${service}-1`);
   });
 
