@@ -47,7 +47,9 @@ it('names the volume on which a recreated container has left its logs, and bring
 
   const { causes, nextSteps } = await conclude(connect);
   expect(causes).toEqual([expect.stringContaining(oldLogs.slice(0, 12))]);
-  const restore = /zkd (znode restore .*)/.exec(nextSteps.join('\n'))?.[1] ?? '';
+  // Another test may leave logs at the same time, which the doctor cannot tell from these.
+  const step = nextSteps.find((text) => text.includes(`--from-volume ${oldLogs}`)) ?? '';
+  const restore = /zkd (znode restore .*)/.exec(step)?.[1] ?? '';
   await succeed([...restore.split(' '), '--yes']);
   expect(await succeed(['znode', 'get', '/app', '--connect', connect])).toMatchObject({ data: 'kept' });
 });

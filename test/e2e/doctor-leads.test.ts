@@ -1,12 +1,16 @@
 /** The doctor checks old volumes and the lines of clients against the live tree. Scripts stand in for the brokers. */
 // @module-tag compose
+// @module-tag root
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { officialService, type Service } from '../support/machines/compose-project.js';
+import { usePrivateEngine } from '../support/machines/private-engine.js';
 import { docker, IMAGE, useEnsembles } from '../support/scenario.js';
 import { MIN_VOLUME_AGE_MS } from '../support/scenarios/advice/incidents.js';
 import { ComposeUser } from '../support/scenarios/compose-user.js';
 
+// The doctor cannot tell the logs that other test files leave at the same time from those of these tests.
+usePrivateEngine();
 const ensembles = useEnsembles();
 
 const broker = (line: string, end: string): Service => ({
@@ -23,7 +27,6 @@ it('a restore of replaced logs is advised only while their znodes are missing', 
   await user.zkd(`znode create /cluster/id '{"id":"${name}"}' --parents`);
   await user.zkd(`znode create /${name}`);
   const volumes = await user.listVolumes();
-  // Another test may leave logs at the same time, which the doctor cannot tell from these.
   const isOwnRestore = (step: string): boolean => volumes.some((volume) => step.includes(`--from-volume ${volume}`));
   await user.compose('down --timeout 0');
   await sleep(MIN_VOLUME_AGE_MS);
@@ -44,9 +47,27 @@ it('a restore of replaced logs is advised only while their znodes are missing', 
 
   await user.zkd(`znode rm /${name}`);
   await user.zkd('znode set /cluster later');
-  const after = (await user.askDoctor([0, 10])).checks;
+  const after = (await user.askDoctor()).checks;
   expect(after.find(({ id }) => id === 'applications')?.message).toContain('has the right one now');
   expect(after.flatMap(({ cures }) => cures).filter(isOwnRestore)).toEqual([]);
+});
+
+it('replaced logs are reported although another ensemble has left later ones', { timeout: 600_000 }, async () => {
+  const zk = { ...officialService(), volumes: ['data:/data'] };
+  const user = await ComposeUser.start(ensembles.name(), { services: { zk }, volumes: { data: {} } });
+  await user.zkd('znode create /lost');
+  await sleep(MIN_VOLUME_AGE_MS);
+  // Unlike a standalone server, a member writes transactions with an epoch. The doctor does not read its snapshots,
+  // because their volume has an unrelated name.
+  const member = { ...officialService({ ZOO_STANDALONE_ENABLED: 'false' }), volumes: ['other:/data'] };
+  const other = await ComposeUser.start(ensembles.name(), { services: { member }, volumes: { other: {} } });
+  await other.zkd('znode create /foreign');
+  await other.compose('down --timeout 0');
+  await user.compose('down --timeout 0');
+  await user.up();
+  await user.zkd('znode create /new');
+
+  expect((await user.askDoctor([10])).conclusion.causes[0]).toContain(' /lost');
 });
 
 it('replaced logs are reported although damage hides their znodes', { timeout: 600_000 }, async () => {
@@ -85,8 +106,7 @@ it('a lost delete and a lost ACL are reported until they are repeated', { timeou
   await sleep(MIN_VOLUME_AGE_MS);
   await user.up();
 
-  // Another test may leave logs at the same time, which fail the check.
-  const { conclusion, checks } = await user.askDoctor([0, 10]);
+  const { conclusion, checks } = await user.askDoctor();
   expect(conclusion.state).toBe('degraded');
   expect(conclusion.causes[0]).toContain(`deleted znodes exist again: /${name}/deleted`);
   expect(conclusion.causes[0]).toContain(`outdated ACL: /${name}`);
@@ -94,7 +114,7 @@ it('a lost delete and a lost ACL are reported until they are repeated', { timeou
   expect(restores.filter((step) => volumes.some((volume) => step.includes(volume)))).toEqual([]);
 
   await repeatChanges();
-  expect((await user.askDoctor([0, 10])).conclusion.causes.join()).not.toContain(`/${name}`);
+  expect((await user.askDoctor()).conclusion.causes).toEqual([]);
 });
 
 it('the znodes that brokers have failed to create are looked up', { timeout: 600_000 }, async () => {

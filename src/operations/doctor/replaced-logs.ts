@@ -1,6 +1,6 @@
 /** Decides whether the servers have started without their transaction logs, and which old volumes have those. Pure. */
 import { ifAvailable, isAnonymousVolume } from '../../servers/access/index.js';
-import { logsIn, snapshotsIn, zxidIn } from '../../zookeeper/files/index.js';
+import { findOldestTransaction, logsIn, snapshotsIn, zxidIn } from '../../zookeeper/files/index.js';
 import { counterOf, epochOf, quorumOf } from '../../zookeeper/index.js';
 import {
   hasLogs,
@@ -31,7 +31,8 @@ export interface Replacement {
 export function findReplacements(servers: readonly ServerFacts[]): Replacement[] {
   const voters = servers.filter(({ isVoter }) => isVoter);
   const replacements = voters.flatMap((server) => findReplacement(server) ?? []);
-  return replacements.length === voters.length && isSimultaneous(replacements) ? replacements : [];
+  const areAllNew = replacements.length === voters.length && isSimultaneous(replacements);
+  return areAllNew && !hasSyncedWithOldMember(replacements) ? replacements : [];
 }
 
 function findReplacement(server: ServerFacts): Replacement | undefined {
@@ -51,6 +52,21 @@ function isSimultaneous(replacements: readonly Replacement[]): boolean {
   return replacements.every(({ createdAtMs }) => createdAtMs <= firstStartMs + ROUNDING_MS + MIN_SYNC_MS);
 }
 
+/**
+ * Returns whether a member has logged a transaction from before the new containers could form a quorum. It has then got
+ * the data from an old one. The unused volumes cannot show this, because they may be those of another ensemble.
+ */
+function hasSyncedWithOldMember(replacements: readonly Replacement[]): boolean {
+  if (replacements.length < 2) return false;
+  const creationsMs = replacements.map(({ createdAtMs }) => createdAtMs).sort((a, b) => a - b);
+  const quorumSinceMs = creationsMs[quorumOf(replacements.length) - 1] ?? NaN;
+  return replacements.some(({ server }) => {
+    const copy = ifAvailable(server.files?.copy);
+    const oldest = copy && findOldestTransaction(copy.inventory);
+    return oldest !== undefined && oldest.timeMs < quorumSinceMs;
+  });
+}
+
 /** Lists the unused anonymous volumes, and those that the container has at a path where its server does not look. */
 function listCandidates({ unused, mounted }: FoundData, server: ServerFacts): UnusedFolder[] {
   const current = setupOf(server)?.dataFolders ?? [];
@@ -58,6 +74,18 @@ function listCandidates({ unused, mounted }: FoundData, server: ServerFacts): Un
     .filter(({ path, isExclusive }) => isExclusive && !current.includes(path))
     .flatMap(({ volume, ...folder }) => (volume === undefined ? [] : { ...folder, volume }));
   return [...misplaced, ...unused.filter(({ volume }) => isAnonymousVolume(volume))];
+}
+
+/**
+ * Returns whether logs have snapshots of their own. If more servers have started at that time than have left snapshots,
+ * it is unknown whose they are.
+ */
+function hasOwnSnapshots(logs: UnusedFolder, unused: readonly UnusedFolder[]): boolean {
+  if (hasSnapshots(logs)) return true;
+  const contemporaries = unused.filter((folder) => startedTogether(folder, logs));
+  const snapshotFolders = contemporaries.filter((folder) => hasSnapshots(folder) && !hasLogs(folder));
+  const logFolders = contemporaries.filter((folder) => !hasSnapshots(folder));
+  return snapshotFolders.length > 0 && snapshotFolders.length >= logFolders.length;
 }
 
 /**
@@ -69,8 +97,7 @@ export function selectPredecessors(
   { server, dataSinceMs, createdAtMs }: Replacement,
 ): UnusedFolder[] {
   const isForeign = (logs: UnusedFolder): boolean =>
-    logs.startedAtMs > dataSinceMs + ROUNDING_MS &&
-    found.unused.some((folder) => hasSnapshots(folder) && startedTogether(folder, logs));
+    logs.startedAtMs > dataSinceMs + ROUNDING_MS && hasOwnSnapshots(logs, found.unused);
   return listCandidates(found, server)
     .filter((folder) => folder.subfolder === '/' && hasLogs(folder) && !isForeign(folder))
     .filter(({ startedAtMs, writtenAtMs }) => startedAtMs >= dataSinceMs - ROUNDING_MS && writtenAtMs <= createdAtMs)
@@ -90,20 +117,12 @@ export interface LostLogs {
 /** One member at a time gets the data from the others, so writes are lost only if a quorum has lost its logs. */
 export function findLostLogs({ servers, voters }: Facts): LostLogs | undefined {
   const unsearched = findReplacements(servers)
-    .filter(mayHaveUnlistedLogs)
-    .map(({ server }) => server);
+    .map(({ server }) => server)
+    .filter(({ foundData }) => !foundData || foundData.isCutShort);
   const affected = servers.filter((server) => server.orphanedLogs !== undefined || unsearched.includes(server));
   const [first] = affected;
   if (!first || affected.length < quorumOf(voters)) return undefined;
   return { first, affected, volumes: first.orphanedLogs?.toReversed() ?? [], isCutShort: unsearched.length > 0 };
-}
-
-function mayHaveUnlistedLogs(replacement: Replacement): boolean {
-  const { foundData, orphanedLogs } = replacement.server;
-  if (!foundData) return true;
-  // Logs that were found, but are not orphaned, show that the members have passed their data on.
-  const hasSynced = orphanedLogs === undefined && selectPredecessors(foundData, replacement).length > 0;
-  return foundData.isCutShort && !hasSynced;
 }
 
 /** Returns the zxid of the snapshot that the old logs continue, or 0 if that is unknown. */
@@ -115,12 +134,6 @@ export function findContinuedZxid({ first, affected }: LostLogs): bigint {
 function listFileNames({ files }: ServerFacts): string[] {
   const listings = ifAvailable(files?.copy)?.location.folders.values() ?? [];
   return [...listings].flatMap((listing) => [...listing.keys()]);
-}
-
-/** Returns whether a member has got old transactions from its leader. Its own would have a later epoch. */
-export function hasReceived({ server }: Replacement, { newestLog = 0n }: UnusedFolder): boolean {
-  const logs = logsIn(listFileNames(server));
-  return epochOf(newestLog) > 0 && logs.some((name) => epochOf(zxidIn(name)) <= epochOf(newestLog));
 }
 
 /** Returns the zxid at which a server's history on its new logs starts. For a member, that is the start of an epoch. */

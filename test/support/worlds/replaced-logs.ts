@@ -1,4 +1,5 @@
 /** Servers that have kept their snapshots in new containers, with the logs of the earlier ones on unused volumes. */
+import { Readable } from 'node:stream';
 import { vi } from 'vitest';
 import type { Engine } from '../../../src/engine/index.js';
 import { examineVolumes } from '../../../src/operations/doctor/examine/examine-volumes.js';
@@ -7,10 +8,11 @@ import type { LiveTree } from '../../../src/operations/doctor/project/live-tree.
 import { findLostZnodes } from '../../../src/operations/doctor/project/lost-znodes.js';
 import { mapAdvice } from '../../../src/operations/doctor/report.js';
 import type { DataClue } from '../../../src/servers/client-log/index.js';
+import { readInventory } from '../../../src/zookeeper/files/inventory.js';
 import { formatLog } from '../../../src/zookeeper/files/transaction-log.js';
 import { FakeEngine, type FakeContainer } from '../../fakes/fake-engine.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
-import { RESERVE_BYTES, START_MS, type Step } from '../data-files.js';
+import { RESERVE_BYTES, START_MS, stepsOf, type Step } from '../data-files.js';
 import { factsWith, HEALTHY, inside, RUNTIME, status } from '../doctor-facts.js';
 
 const IMAGE = 'zookeeper';
@@ -27,11 +29,14 @@ export const startOf = (generation: number): number => START_MS + generation * C
 export const volumeOf = (generation: number, member = 1): string =>
   `${String(generation).padStart(3, '0')}${member}`.padEnd(64, 'a');
 
+const firstZxidOf = (epoch: number): bigint => (BigInt(epoch) << 32n) + 1n;
+const logNameOf = (epoch: number): string => `log.${firstZxidOf(epoch).toString(16)}`;
+
 /** Returns the log of a container. Each has started from the same snapshot, so their zxids repeat. */
-export function formatLogOf(generation: number, steps: readonly Step[]): Buffer {
+export function formatLogOf(generation: number, steps: readonly Step[], epoch = 0): Buffer {
   const transactions = steps.map((step, index) => ({
     ...step,
-    zxid: BigInt(index + 1),
+    zxid: firstZxidOf(epoch) + BigInt(index),
     timeMs: startOf(generation) + 1000 * (index + 1),
   }));
   return Buffer.concat([formatLog(transactions), Buffer.alloc(RESERVE_BYTES)]);
@@ -50,9 +55,15 @@ export async function runAt(timeMs: number, work: () => unknown): Promise<void> 
 export class ReplacedLogsWorld {
   readonly engine = new FakeEngine();
   readonly znodes = new FakeZooKeeper();
-  /** The generation of each volume that has a log. */
+  /** The generation of each volume that has a file. */
   readonly generations = new Map<string, number>();
+  /** The name of the only file on each unused volume. */
+  readonly #fileNames = new Map<string, string>();
   members = 1;
+  /** The log that the doctor finds in each running container. Its transaction is a second after `generation` starts. */
+  runningLog: { readonly epoch: number; readonly generation: number } | undefined;
+  /** The time between the creations of two running containers. */
+  creationIntervalMs = 0;
   clues: readonly DataClue[] = [];
   /** Is called when the search has ended, before the logs are read. */
   afterSearch: () => unknown = () => undefined;
@@ -67,24 +78,33 @@ export class ReplacedLogsWorld {
     const lines = (spec.mounts ?? []).flatMap(({ volume = '', target }) => {
       if (volume === 'snapshots') return describeFolder(target, 'snapshot.0', 0);
       const generation = this.generations.get(volume);
-      return generation === undefined ? [] : describeFolder(target, 'log.1', generation);
+      return generation === undefined ? [] : describeFolder(target, this.#fileNames.get(volume) ?? '', generation);
     });
     return { stdout: Buffer.from(lines.join('\n')) };
   }
 
   /** Leaves the log of one member on its volume. */
-  async leaveLog(generation: number, content: readonly Step[] | Buffer, member = 1): Promise<void> {
+  async leaveLog(generation: number, content: readonly Step[] | Buffer, member = 1, epoch = 0): Promise<void> {
     const volume = generation === CURRENT ? CURRENT_VOLUME : volumeOf(generation, member);
     await runAt(startOf(generation), () => this.engine.createVolume(volume));
     const mounts = [{ volume, target: '/datalog' }];
     const container = await this.engine.createContainer({ name: 'earlier', image: IMAGE, mounts });
-    const log = Buffer.isBuffer(content) ? content : formatLogOf(generation, content);
+    const log = Buffer.isBuffer(content) ? content : formatLogOf(generation, content, epoch);
     await this.engine.writeFiles(container, [
       { path: '/datalog/version-2', mode: 0o755, ...OWNER },
-      { path: '/datalog/version-2/log.1', mode: 0o644, content: log, ...OWNER },
+      { path: `/datalog/version-2/${logNameOf(epoch)}`, mode: 0o644, content: log, ...OWNER },
     ]);
     await this.engine.removeContainer(container);
     this.generations.set(volume, generation);
+    this.#fileNames.set(volume, logNameOf(epoch));
+  }
+
+  /** Leaves the volume with the snapshots of another server. */
+  async leaveSnapshots(generation: number): Promise<void> {
+    const volume = volumeOf(generation, 0);
+    await runAt(startOf(generation), () => this.engine.createVolume(volume));
+    this.generations.set(volume, generation);
+    this.#fileNames.set(volume, 'snapshot.0');
   }
 
   /** Searches the volumes, compares their logs with the live tree, and returns the doctor's report. */
@@ -112,9 +132,10 @@ export class ReplacedLogsWorld {
     const volumes = { '/data': 'snapshots', '/datalog': CURRENT_VOLUME };
     const mounts = Object.entries(volumes).map(([target, volume]) => ({ volume, target }));
     if (!(await this.engine.findContainer(name))) await this.engine.createContainer({ name, image: IMAGE, mounts });
-    const times = { createdAtMs: startOf(CURRENT), startedAtMs: 0, finishedAtMs: 0 };
+    const createdAtMs = startOf(CURRENT) + (id - 1) * this.creationIntervalMs;
+    const times = { createdAtMs, startedAtMs: 0, finishedAtMs: 0 };
     const container = { image: IMAGE, ...times, isRestarting: false, healthCheckOutput: '', volumes };
-    const folderTimes = { 'changed /data': startOf(0) / 1000, 'changed /datalog': startOf(CURRENT) / 1000 };
+    const folderTimes = { 'changed /data': startOf(0) / 1000, 'changed /datalog': Math.floor(createdAtMs / 1000) };
     const role = id === 1 ? 'leader' : 'follower';
     return {
       ...HEALTHY,
@@ -123,7 +144,18 @@ export class ReplacedLogsWorld {
       ...inside({ dataLogDir: '/datalog', ...folderTimes }),
       disks: HEALTHY.disks?.map((disk) => ({ ...disk, mountPoint: '/datalog' })),
       runtime: { ...RUNTIME, name, anonymousVolumes: ['/datalog'], container },
+      files: await this.#readFiles(name),
     };
+  }
+
+  async #readFiles(name: string): Promise<ServerFacts['files']> {
+    if (!this.runningLog) return undefined;
+    const { epoch, generation } = this.runningLog;
+    const log = formatLogOf(generation, [stepsOf(1n).open()], epoch);
+    const inventory = await readInventory(Readable.from([{ name: logNameOf(epoch), content: Readable.from([log]) }]));
+    const folders = new Map([['/datalog/version-2', new Map([[logNameOf(epoch), log.length]])]]);
+    const location = { folders, read: () => Readable.from([log]) };
+    return { copy: { name, inventory, settings: new Map(), members: new Map(), dataFolders: ['/data'], location } };
   }
 }
 

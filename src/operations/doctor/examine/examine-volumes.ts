@@ -3,7 +3,7 @@ import { ignoreError } from '../../../runtime/ignore-error.js';
 import type { Address } from '../../../zookeeper/index.js';
 import { searchEngine, type FoundData } from '../../data/index.js';
 import { selectServersWithoutData } from '../missing-data.js';
-import { findReplacements, hasReceived, selectPredecessors, type Replacement } from '../replaced-logs.js';
+import { findReplacements, selectPredecessors, type Replacement } from '../replaced-logs.js';
 import type { ServerFacts } from '../server-facts.js';
 import type { ExaminationContext } from './examine-server.js';
 
@@ -20,26 +20,14 @@ export async function examineVolumes(
   const results = await queryEngine((engine) =>
     searchEngine(engine, requests).catch(ignoreError('No location of the data is named')),
   );
-  const resultOf = (server: ServerFacts): FoundData | undefined => results?.[searched.indexOf(server)];
-  const orphanedLogs = findOrphanedLogs(replacements, resultOf);
-  return servers.map((server) => ({
-    ...server,
-    foundData: resultOf(server),
-    orphanedLogs: orphanedLogs.get(server),
-  }));
+  return servers.map((server) => {
+    const foundData = results?.[searched.indexOf(server)];
+    const replacement = replacements.find((candidate) => candidate.server === server);
+    return { ...server, foundData, orphanedLogs: foundData && replacement && findOrphanedLogs(foundData, replacement) };
+  });
 }
 
-function findOrphanedLogs(
-  replacements: readonly Replacement[],
-  resultOf: (server: ServerFacts) => FoundData | undefined,
-): Map<ServerFacts, string[]> {
-  const found = replacements
-    .map((replacement) => {
-      const result = resultOf(replacement.server);
-      return { replacement, folders: result ? selectPredecessors(result, replacement) : [] };
-    })
-    .filter(({ folders }) => folders.length > 0);
-  const hasSynced = found.some(({ replacement, folders: [newest] }) => newest && hasReceived(replacement, newest));
-  if (hasSynced) return new Map();
-  return new Map(found.map(({ replacement, folders }) => [replacement.server, folders.map(({ volume }) => volume)]));
+function findOrphanedLogs(found: FoundData, replacement: Replacement): string[] | undefined {
+  const volumes = selectPredecessors(found, replacement).map(({ volume }) => volume);
+  return volumes.length > 0 ? volumes : undefined;
 }

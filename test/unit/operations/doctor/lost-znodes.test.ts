@@ -359,6 +359,56 @@ it('a volume whose logs are no longer listed fails the check', async () => {
   expect(message).toContain(UNCHECKED);
 });
 
+describe("another server's logs", () => {
+  const OTHER_SERVER = 9;
+
+  it.each([
+    { members: 1, oldEpoch: 0, newEpoch: 0 },
+    { members: 3, oldEpoch: 1, newEpoch: 2 },
+  ])('hide no loss of $members servers if they have a later epoch', async ({ members, oldEpoch, newEpoch }) => {
+    world.members = members;
+    world.runningLog = { epoch: newEpoch, generation: CURRENT };
+    await world.leaveLog(0, [app.create('/orders')], 1, oldEpoch);
+    await world.leaveLog(1, [app.open()], OTHER_SERVER, 5);
+    expect(await examine()).toMatchObject({ status: 'fail', restored: [volumeOf(0)] });
+  });
+
+  it('hide no loss of a container that has started in the same second', async () => {
+    await world.leaveLog(1, [app.create('/orders')]);
+    await world.leaveLog(1, [app.open()], OTHER_SERVER);
+    await world.leaveSnapshots(1);
+    expect(await examine()).toMatchObject({ status: 'fail', restored: [volumeOf(1)] });
+  });
+
+  it.each([
+    { receiving: 'a transaction of the old containers', generation: CURRENT - 1 },
+    { receiving: 'a transaction before the second one was created', generation: CURRENT },
+  ])('raise no alarm for members that have received $receiving', async ({ generation }) => {
+    world.members = 3;
+    world.creationIntervalMs = 1400;
+    world.runningLog = { epoch: 1, generation };
+    await world.leaveLog(0, [app.open()], 1, 1);
+    await world.leaveLog(1, [app.create('/foreign')], OTHER_SERVER);
+    await expectNoLoss();
+  });
+});
+
+describe('a transaction that is older than a container', () => {
+  it('hides no loss if a quorum of the new containers can have written it', async () => {
+    world.members = 3;
+    world.creationIntervalMs = 700;
+    world.runningLog = { epoch: 2, generation: CURRENT };
+    await world.leaveLog(0, [app.create('/orders')], 1, 1);
+    expect((await examine()).restored).toEqual([volumeOf(0)]);
+  });
+
+  it('hides no loss of a single server, into which one of the old logs was copied', async () => {
+    world.runningLog = { epoch: 0, generation: 0 };
+    await world.leaveLog(1, [app.create('/orders')]);
+    expect((await examine()).restored).toEqual([volumeOf(1)]);
+  });
+});
+
 describe('the search for the replaced logs', () => {
   async function leaveOtherVolumes(count: number, createdAtMs: number): Promise<void> {
     for (let index = 0; index < count; index += 1) {
