@@ -37,7 +37,7 @@ it('names the volume on which a recreated container has left its logs, and bring
     await docker('rm', '--force', '--volumes', name);
     await removeVolumes(...volumes);
   });
-  await succeed(['znode', 'create', '/app', 'kept', '--connect', connect]);
+  await succeed(['znode', 'create', `/${name}`, 'kept', '--connect', connect]);
   expect(await conclude(connect)).toMatchObject({
     state: 'healthy',
     summary: expect.stringContaining('not stored safely') as string,
@@ -49,9 +49,9 @@ it('names the volume on which a recreated container has left its logs, and bring
   expect(causes).toEqual([expect.stringContaining(oldLogs.slice(0, 12))]);
   // Another test may leave logs at the same time, which the doctor cannot tell from these.
   const step = nextSteps.find((text) => text.includes(`--from-volume ${oldLogs}`)) ?? '';
-  const restore = /zkd (znode restore .*)/.exec(step)?.[1] ?? '';
+  const restore = /zkd (znode restore .*)/.exec(step)?.[1] ?? expect.unreachable(nextSteps.join('\n'));
   await succeed([...restore.split(' '), '--yes']);
-  expect(await succeed(['znode', 'get', '/app', '--connect', connect])).toMatchObject({ data: 'kept' });
+  expect(await succeed(['znode', 'get', `/${name}`, '--connect', connect])).toMatchObject({ data: 'kept' });
 });
 
 it('raises no alarm if the members are recreated one at a time', async () => {

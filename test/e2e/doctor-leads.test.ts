@@ -70,6 +70,35 @@ it('replaced logs are reported although another ensemble has left later ones', {
   expect((await user.askDoctor([10])).conclusion.causes[0]).toContain(' /lost');
 });
 
+it('replaced logs are reported although the members have started one after another', { timeout: 600_000 }, async () => {
+  const ids = [1, 2, 3];
+  const ZOO_SERVERS = ids.map((id) => `server.${id}=zk${id}:2888:3888;2181`).join(' ');
+  const members = ids.map(
+    (id) =>
+      [
+        `zk${id}`,
+        { ...officialService({ ZOO_MY_ID: String(id), ZOO_SERVERS }), volumes: [`data${id}:/data`] },
+      ] as const,
+  );
+  const volumes = { data1: {}, data2: {}, data3: {} };
+  const user = await ComposeUser.start(ensembles.name(), { services: Object.fromEntries(members), volumes });
+  await user.zkd('znode create /lost');
+  await user.compose('down --timeout 0');
+  await sleep(MIN_VOLUME_AGE_MS);
+  await user.compose('up --detach zk1 zk2');
+  const findLogFolder = () => docker('exec', `${user.name}-zk1-1`, 'ls', '/datalog');
+  await expect.poll(findLogFolder, { timeout: 120_000, interval: 300 }).toContain('version-2');
+  // A container that is created this long after the first start could also be part of a rolling recreation.
+  await sleep(4000);
+  await user.up();
+
+  const { conclusion } = await user.askDoctor([10]);
+  expect(conclusion.causes[0]).toContain(' /lost');
+  await user.follow(`${conclusion.nextSteps.find((step) => step.includes('znode restore'))} --yes`);
+  await user.zkd('znode get /lost');
+  expect((await user.askDoctor()).conclusion.causes).toEqual([]);
+});
+
 it('replaced logs are reported although damage hides their znodes', { timeout: 600_000 }, async () => {
   const zk = { ...officialService(), volumes: ['data:/data'] };
   const user = await ComposeUser.start(ensembles.name(), { services: { zk }, volumes: { data: {} } });

@@ -1,6 +1,6 @@
 /** Decides whether the servers have started without their transaction logs, and which old volumes have those. Pure. */
-import { ifAvailable, isAnonymousVolume } from '../../servers/access/index.js';
-import { findOldestTransaction, logsIn, snapshotsIn, zxidIn } from '../../zookeeper/files/index.js';
+import { isAnonymousVolume } from '../../servers/access/index.js';
+import { snapshotsIn, zxidIn } from '../../zookeeper/files/index.js';
 import { counterOf, epochOf, quorumOf } from '../../zookeeper/index.js';
 import {
   hasLogs,
@@ -11,6 +11,13 @@ import {
   type UnusedFolder,
 } from '../data/index.js';
 import type { Facts } from './facts.js';
+import {
+  findFirstLoggedZxid,
+  hasAllItsLogs,
+  hasSyncedWithOldMember,
+  listFileNames,
+  type NewMember,
+} from './new-members.js';
 import type { ServerFacts } from './server-facts.js';
 import { findDataStorage } from './storage.js';
 import { setupOf } from './members.js';
@@ -19,20 +26,20 @@ import { setupOf } from './members.js';
 const MIN_SYNC_MS = 2000;
 
 /** A container that has got the snapshots of an earlier one, but a new volume for its logs. */
-export interface Replacement {
-  readonly server: ServerFacts;
+export interface Replacement extends NewMember {
   readonly createdAtMs: number;
   /** When a server first started on the volume of the snapshots, and on that of the logs. */
   readonly dataSinceMs: number;
   readonly logsSinceMs: number;
 }
 
-/** A member that has kept its logs passes them on, so this returns none unless all voters have lost them at once. */
+/** A member that has kept its logs passes them on, so this returns none unless all voters may have lost them. */
 export function findReplacements(servers: readonly ServerFacts[]): Replacement[] {
   const voters = servers.filter(({ isVoter }) => isVoter);
   const replacements = voters.flatMap((server) => findReplacement(server) ?? []);
-  const areAllNew = replacements.length === voters.length && isSimultaneous(replacements);
-  return areAllNew && !hasSyncedWithOldMember(replacements) ? replacements : [];
+  if (replacements.length < voters.length || hasSyncedWithOldMember(replacements)) return [];
+  // A purge removes the traces of a sync, and the logs that show which znodes were deleted on purpose.
+  return isSimultaneous(replacements) || replacements.every(hasAllItsLogs) ? replacements : [];
 }
 
 function findReplacement(server: ServerFacts): Replacement | undefined {
@@ -43,28 +50,13 @@ function findReplacement(server: ServerFacts): Replacement | undefined {
   const logsSinceMs = server.processFacts?.folderTimes.get(logs.folder) ?? NaN;
   const isOlder = (timeMs: number): boolean => timeMs + ROUNDING_MS <= createdAtMs;
   if (!isOlder(dataSinceMs) || isOlder(logsSinceMs) || Number.isNaN(logsSinceMs)) return undefined;
-  return { server, createdAtMs, dataSinceMs, logsSinceMs };
+  return { server, createdAtMs, dataSinceMs, logsSinceMs, startedAtMs: Math.max(createdAtMs, logsSinceMs) };
 }
 
 /** Returns whether all containers were replaced before any of them could have got the data from an old one. */
 function isSimultaneous(replacements: readonly Replacement[]): boolean {
   const firstStartMs = Math.min(...replacements.map(({ logsSinceMs }) => logsSinceMs));
   return replacements.every(({ createdAtMs }) => createdAtMs <= firstStartMs + ROUNDING_MS + MIN_SYNC_MS);
-}
-
-/**
- * Returns whether a member has logged a transaction from before the new containers could form a quorum. It has then got
- * the data from an old one. The unused volumes cannot show this, because they may be those of another ensemble.
- */
-function hasSyncedWithOldMember(replacements: readonly Replacement[]): boolean {
-  if (replacements.length < 2) return false;
-  const creationsMs = replacements.map(({ createdAtMs }) => createdAtMs).sort((a, b) => a - b);
-  const quorumSinceMs = creationsMs[quorumOf(replacements.length) - 1] ?? NaN;
-  return replacements.some(({ server }) => {
-    const copy = ifAvailable(server.files?.copy);
-    const oldest = copy && findOldestTransaction(copy.inventory);
-    return oldest !== undefined && oldest.timeMs < quorumSinceMs;
-  });
 }
 
 /** Lists the unused anonymous volumes, and those that the container has at a path where its server does not look. */
@@ -85,22 +77,22 @@ function hasOwnSnapshots(logs: UnusedFolder, unused: readonly UnusedFolder[]): b
   const contemporaries = unused.filter((folder) => startedTogether(folder, logs));
   const snapshotFolders = contemporaries.filter((folder) => hasSnapshots(folder) && !hasLogs(folder));
   const logFolders = contemporaries.filter((folder) => !hasSnapshots(folder));
-  return snapshotFolders.length > 0 && snapshotFolders.length >= logFolders.length;
+  return snapshotFolders.length >= logFolders.length;
 }
 
 /**
- * Selects the volumes with logs that were in use only between the first start on these snapshots and the new
- * container, the newest first. Later logs that have snapshots of their own are those of another server.
+ * Selects the volumes with logs that were in use only between the first start on these snapshots and the start of the
+ * new container, the newest first. Later logs that have snapshots of their own are those of another server.
  */
 export function selectPredecessors(
   found: FoundData,
-  { server, dataSinceMs, createdAtMs }: Replacement,
+  { server, dataSinceMs, startedAtMs }: Replacement,
 ): UnusedFolder[] {
   const isForeign = (logs: UnusedFolder): boolean =>
     logs.startedAtMs > dataSinceMs + ROUNDING_MS && hasOwnSnapshots(logs, found.unused);
   return listCandidates(found, server)
     .filter((folder) => folder.subfolder === '/' && hasLogs(folder) && !isForeign(folder))
-    .filter(({ startedAtMs, writtenAtMs }) => startedAtMs >= dataSinceMs - ROUNDING_MS && writtenAtMs <= createdAtMs)
+    .filter((logs) => logs.startedAtMs >= dataSinceMs - ROUNDING_MS && logs.writtenAtMs <= startedAtMs)
     .sort((a, b) => b.startedAtMs - a.startedAtMs);
 }
 
@@ -131,16 +123,11 @@ export function findContinuedZxid({ first, affected }: LostLogs): bigint {
   return name === undefined ? 0n : zxidIn(name);
 }
 
-function listFileNames({ files }: ServerFacts): string[] {
-  const listings = ifAvailable(files?.copy)?.location.folders.values() ?? [];
-  return [...listings].flatMap((listing) => [...listing.keys()]);
-}
-
 /** Returns the zxid at which a server's history on its new logs starts. For a member, that is the start of an epoch. */
 function findNewStart(server: ServerFacts): bigint | undefined {
   const { zxid: current = null, mode } = server.status ?? {};
   const next = current === null ? undefined : current + 1n;
-  const [first = next] = logsIn(listFileNames(server)).map(zxidIn);
+  const first = findFirstLoggedZxid(server) ?? next;
   if (first === undefined) return undefined;
   return mode === 'standalone' ? first : first - counterOf(first);
 }

@@ -20,7 +20,7 @@ const OWNER = { uid: 1000, gid: 1000 };
 const CONTAINER_LIFE_MS = 60_000;
 /** The number of the containers that are running. The first containers have the number 0. */
 export const CURRENT = 100;
-export const CURRENT_VOLUME = 'current-logs';
+const currentVolumeOf = (member: number): string => `current-logs-${member}`;
 
 /** Returns when the containers with this number have started. Their transactions follow at intervals of a second. */
 export const startOf = (generation: number): number => START_MS + generation * CONTAINER_LIFE_MS;
@@ -52,18 +52,25 @@ export async function runAt(timeMs: number, work: () => unknown): Promise<void> 
   }
 }
 
+/** Its times are relative to `startOf(CURRENT)`. */
+export interface RunningContainer {
+  readonly createdMs?: number;
+  readonly startedMs?: number;
+  readonly firstLogged?: { readonly zxid: bigint; readonly atMs: number };
+  /** The zxid of its oldest snapshot. */
+  readonly snapshot?: bigint;
+}
+
 export class ReplacedLogsWorld {
   readonly engine = new FakeEngine();
   readonly znodes = new FakeZooKeeper();
-  /** The generation of each volume that has a file. */
+  /** The generation of each volume that has a data folder. */
   readonly generations = new Map<string, number>();
-  /** The name of the only file on each unused volume. */
-  readonly #fileNames = new Map<string, string>();
+  /** The names of the files on each volume. */
+  readonly #fileNames = new Map<string, readonly string[]>();
   members = 1;
-  /** The log that the doctor finds in each running container. Its transaction is a second after `generation` starts. */
-  runningLog: { readonly epoch: number; readonly generation: number } | undefined;
-  /** The time between the creations of two running containers. */
-  creationIntervalMs = 0;
+  /** By default, all were created and started at once, and their files cannot be read. */
+  containers: readonly RunningContainer[] = [];
   clues: readonly DataClue[] = [];
   /** Is called when the search has ended, before the logs are read. */
   afterSearch: () => unknown = () => undefined;
@@ -76,16 +83,16 @@ export class ReplacedLogsWorld {
   /** Returns the output of the script that lists the data folders of the mounted volumes. */
   listFolders({ spec }: FakeContainer): { stdout: Buffer } {
     const lines = (spec.mounts ?? []).flatMap(({ volume = '', target }) => {
-      if (volume === 'snapshots') return describeFolder(target, 'snapshot.0', 0);
+      if (volume === 'snapshots') return describeFolder(target, ['snapshot.0'], 0);
       const generation = this.generations.get(volume);
-      return generation === undefined ? [] : describeFolder(target, this.#fileNames.get(volume) ?? '', generation);
+      return generation === undefined ? [] : describeFolder(target, this.#fileNames.get(volume) ?? [], generation);
     });
     return { stdout: Buffer.from(lines.join('\n')) };
   }
 
   /** Leaves the log of one member on its volume. */
   async leaveLog(generation: number, content: readonly Step[] | Buffer, member = 1, epoch = 0): Promise<void> {
-    const volume = generation === CURRENT ? CURRENT_VOLUME : volumeOf(generation, member);
+    const volume = generation === CURRENT ? currentVolumeOf(member) : volumeOf(generation, member);
     await runAt(startOf(generation), () => this.engine.createVolume(volume));
     const mounts = [{ volume, target: '/datalog' }];
     const container = await this.engine.createContainer({ name: 'earlier', image: IMAGE, mounts });
@@ -96,15 +103,15 @@ export class ReplacedLogsWorld {
     ]);
     await this.engine.removeContainer(container);
     this.generations.set(volume, generation);
-    this.#fileNames.set(volume, logNameOf(epoch));
+    this.#fileNames.set(volume, [logNameOf(epoch)]);
   }
 
-  /** Leaves the volume with the snapshots of another server. */
-  async leaveSnapshots(generation: number): Promise<void> {
-    const volume = volumeOf(generation, 0);
+  /** Leaves a volume of another server, on which the search finds these files. */
+  async leaveFolder(generation: number, names: readonly string[], server = 0): Promise<void> {
+    const volume = volumeOf(generation, server);
     await runAt(startOf(generation), () => this.engine.createVolume(volume));
     this.generations.set(volume, generation);
-    this.#fileNames.set(volume, 'snapshot.0');
+    this.#fileNames.set(volume, names);
   }
 
   /** Searches the volumes, compares their logs with the live tree, and returns the doctor's report. */
@@ -129,13 +136,15 @@ export class ReplacedLogsWorld {
 
   async #createServer(id: number): Promise<ServerFacts> {
     const name = `zoo${id}`;
-    const volumes = { '/data': 'snapshots', '/datalog': CURRENT_VOLUME };
+    const volumes = { '/data': 'snapshots', '/datalog': currentVolumeOf(id) };
     const mounts = Object.entries(volumes).map(([target, volume]) => ({ volume, target }));
     if (!(await this.engine.findContainer(name))) await this.engine.createContainer({ name, image: IMAGE, mounts });
-    const createdAtMs = startOf(CURRENT) + (id - 1) * this.creationIntervalMs;
-    const times = { createdAtMs, startedAtMs: 0, finishedAtMs: 0 };
+    const running = this.containers[id - 1] ?? {};
+    const { createdMs = 0, startedMs = createdMs } = running;
+    const logsSince = Math.floor((startOf(CURRENT) + startedMs) / 1000);
+    const times = { createdAtMs: startOf(CURRENT) + createdMs, startedAtMs: 0, finishedAtMs: 0 };
     const container = { image: IMAGE, ...times, isRestarting: false, healthCheckOutput: '', volumes };
-    const folderTimes = { 'changed /data': startOf(0) / 1000, 'changed /datalog': Math.floor(createdAtMs / 1000) };
+    const folderTimes = { 'changed /data': startOf(0) / 1000, 'changed /datalog': logsSince };
     const role = id === 1 ? 'leader' : 'follower';
     return {
       ...HEALTHY,
@@ -144,22 +153,30 @@ export class ReplacedLogsWorld {
       ...inside({ dataLogDir: '/datalog', ...folderTimes }),
       disks: HEALTHY.disks?.map((disk) => ({ ...disk, mountPoint: '/datalog' })),
       runtime: { ...RUNTIME, name, anonymousVolumes: ['/datalog'], container },
-      files: await this.#readFiles(name),
+      files: await readFiles(name, running),
     };
-  }
-
-  async #readFiles(name: string): Promise<ServerFacts['files']> {
-    if (!this.runningLog) return undefined;
-    const { epoch, generation } = this.runningLog;
-    const log = formatLogOf(generation, [stepsOf(1n).open()], epoch);
-    const inventory = await readInventory(Readable.from([{ name: logNameOf(epoch), content: Readable.from([log]) }]));
-    const folders = new Map([['/datalog/version-2', new Map([[logNameOf(epoch), log.length]])]]);
-    const location = { folders, read: () => Readable.from([log]) };
-    return { copy: { name, inventory, settings: new Map(), members: new Map(), dataFolders: ['/data'], location } };
   }
 }
 
-function describeFolder(folder: string, file: string, generation: number): string[] {
+async function readFiles(
+  name: string,
+  { firstLogged, snapshot = 0n }: RunningContainer,
+): Promise<ServerFacts['files']> {
+  if (!firstLogged) return undefined;
+  const { zxid, atMs } = firstLogged;
+  const log = formatLog([{ ...stepsOf(1n).open(), zxid, timeMs: startOf(CURRENT) + atMs }]);
+  const logName = `log.${zxid.toString(16)}`;
+  const inventory = await readInventory(Readable.from([{ name: logName, content: Readable.from([log]) }]));
+  const folders = new Map([
+    ['/data/version-2', new Map([[`snapshot.${snapshot.toString(16)}`, 1]])],
+    ['/datalog/version-2', new Map([[logName, log.length]])],
+  ]);
+  const location = { folders, read: () => Readable.from([log]) };
+  return { copy: { name, inventory, settings: new Map(), members: new Map(), dataFolders: ['/data'], location } };
+}
+
+function describeFolder(folder: string, names: readonly string[], generation: number): string[] {
   const seconds = startOf(generation) / 1000;
-  return [`${seconds} ${folder}`, `${seconds} ${folder}/version-2`, `${seconds + 30} ${folder}/version-2/${file}`];
+  const files = names.map((name) => `${seconds + 30} ${folder}/version-2/${name}`);
+  return [`${seconds} ${folder}`, `${seconds} ${folder}/version-2`, ...files];
 }

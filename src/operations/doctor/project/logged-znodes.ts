@@ -54,11 +54,11 @@ export class LoggedZnodes {
   /** The data that the current logs have written again after an old log, as a restore does, by path. */
   readonly #repeatedDigests = new Map<string, Set<string>>();
   readonly #clues: readonly DataClue[];
-  readonly #currentVolume: string | undefined;
+  readonly #currentVolumes: readonly string[];
 
-  constructor(clues: readonly DataClue[], currentVolume: string | undefined) {
+  constructor(clues: readonly DataClue[], currentVolumes: readonly string[]) {
     this.#clues = clues;
-    this.#currentVolume = currentVolume;
+    this.#currentVolumes = currentVolumes;
   }
 
   add(change: LoggedChange, origin: ChangeOrigin): void {
@@ -67,10 +67,14 @@ export class LoggedZnodes {
     const index = entries.findIndex((other) => other.volume === volume && other.type === change.type);
     if (index >= 0) entries.splice(index, 1);
     const entry = toEntry(change, origin, this.#clues);
-    if (volume === this.#currentVolume) this.#noteRepetition(change.path, entry, entries);
+    if (this.#isCurrent(entry)) this.#noteRepetition(change.path, entry, entries);
     entries.push(entry);
     this.#entries.set(change.path, entries);
     this.#changeCounts.set(volume, this.#countChanges(volume) + 1);
+  }
+
+  #isCurrent({ volume }: Entry): boolean {
+    return this.#currentVolumes.includes(volume);
   }
 
   #noteRepetition(path: string, entry: Entry, earlier: readonly Entry[]): void {
@@ -87,8 +91,8 @@ export class LoggedZnodes {
 
   #replay(path: string, entries: readonly Entry[]): LoggedZnode {
     const znode: LoggedZnode = { path, supersededDigests: [], isTransient: false, hasCurrentChange: false };
-    const old = entries.filter(({ volume }) => volume !== this.#currentVolume);
-    const current = entries.filter(({ volume }) => volume === this.#currentVolume);
+    const old = entries.filter((entry) => !this.#isCurrent(entry));
+    const current = entries.filter((entry) => this.#isCurrent(entry));
     for (const entry of this.#mergeCopies(old)) applyOldChange(znode, entry);
     for (const entry of current) applyCurrentChange(znode, entry);
     const lastDigest = digestOf(znode.content);

@@ -22,12 +22,13 @@ export async function findLostZnodes(
 ): Promise<LostZnodes | undefined> {
   const lost = findLostLogs(facts);
   if (!lost || lost.isCutShort) return undefined;
-  const currentVolume = findDataStorage(lost.first)?.logs.volume;
-  const znodes = new LoggedZnodes(clues, currentVolume);
+  // A member that has received a snapshot has not logged the changes in it.
+  const currentVolumes = lost.affected.flatMap((server) => findDataStorage(server)?.logs.volume ?? []);
+  const znodes = new LoggedZnodes(clues, currentVolumes);
   const request = {
     ...live,
     container: labelOf(lost.first),
-    volumes: [lost.volumes, currentVolume ?? []].flat(),
+    volumes: [...lost.volumes, ...currentVolumes],
     snapshotZxid: findContinuedZxid(lost),
     visit: znodes.add.bind(znodes),
   };
@@ -38,7 +39,7 @@ export async function findLostZnodes(
   const changes = await live.withSession((session) =>
     compareWithLiveTree(znodes.list(), request.snapshotZxid, session),
   );
-  const unreadVolumes = reading.unreadVolumes.filter((volume) => volume !== currentVolume);
+  const unreadVolumes = reading.unreadVolumes.filter((volume) => !currentVolumes.includes(volume));
   return changes && { changes, unreadVolumes };
 }
 

@@ -11,6 +11,7 @@ import {
   runAt,
   startOf,
   volumeOf,
+  type RunningContainer,
 } from '../../../support/worlds/replaced-logs.js';
 
 const app = stepsOf(1n);
@@ -359,53 +360,88 @@ it('a volume whose logs are no longer listed fails the check', async () => {
   expect(message).toContain(UNCHECKED);
 });
 
-describe("another server's logs", () => {
-  const OTHER_SERVER = 9;
+const OTHER_SERVER = 9;
+const NEW_EPOCH = { zxid: 0x200000001n, atMs: 100_000 };
 
+describe("another server's logs", () => {
   it.each([
-    { members: 1, oldEpoch: 0, newEpoch: 0 },
-    { members: 3, oldEpoch: 1, newEpoch: 2 },
-  ])('hide no loss of $members servers if they have a later epoch', async ({ members, oldEpoch, newEpoch }) => {
+    { servers: 'a standalone server', members: 1, oldEpoch: 0, zxid: 1n },
+    { servers: 'an ensemble', members: 3, oldEpoch: 1, zxid: NEW_EPOCH.zxid },
+  ])('hide no loss of $servers if they have a later epoch', async ({ members, oldEpoch, zxid }) => {
     world.members = members;
-    world.runningLog = { epoch: newEpoch, generation: CURRENT };
+    world.containers = Array.from({ length: members }, () => ({ firstLogged: { ...NEW_EPOCH, zxid } }));
     await world.leaveLog(0, [app.create('/orders')], 1, oldEpoch);
     await world.leaveLog(1, [app.open()], OTHER_SERVER, 5);
     expect(await examine()).toMatchObject({ status: 'fail', restored: [volumeOf(0)] });
   });
 
-  it('hide no loss of a container that has started in the same second', async () => {
+  it.each([
+    ['has two volumes', [['snapshot.0'], ['log.1']]],
+    ['has logged nothing', [['snapshot.0'], []]],
+    ['has one volume', [['snapshot.0', 'log.1']]],
+  ])('hide no loss of a container from the same second, if that server %s', async (_, folders) => {
     await world.leaveLog(1, [app.create('/orders')]);
-    await world.leaveLog(1, [app.open()], OTHER_SERVER);
-    await world.leaveSnapshots(1);
+    for (const [index, names] of folders.entries()) await world.leaveFolder(1, names, OTHER_SERVER - index);
     expect(await examine()).toMatchObject({ status: 'fail', restored: [volumeOf(1)] });
   });
 
-  it.each([
-    { receiving: 'a transaction of the old containers', generation: CURRENT - 1 },
-    { receiving: 'a transaction before the second one was created', generation: CURRENT },
-  ])('raise no alarm for members that have received $receiving', async ({ generation }) => {
-    world.members = 3;
-    world.creationIntervalMs = 1400;
-    world.runningLog = { epoch: 1, generation };
-    await world.leaveLog(0, [app.open()], 1, 1);
-    await world.leaveLog(1, [app.create('/foreign')], OTHER_SERVER);
+  it('are not read if their folder has snapshots too', async () => {
+    await world.leaveFolder(1, ['snapshot.0', 'log.1']);
     await expectNoLoss();
   });
 });
 
-describe('a transaction that is older than a container', () => {
-  it('hides no loss if a quorum of the new containers can have written it', async () => {
+describe('new containers', () => {
+  const OLD_EPOCH = 0x100000001n;
+  const MID_EPOCH = 0x100000009n;
+  const loggedAt = (zxid: bigint, atMs: number) => ({ firstLogged: { zxid, atMs } });
+  /** Returns containers that were created at these times, and whose logs begin with a new epoch unless stated. */
+  const createdAt = (timesMs: number[], ...changes: RunningContainer[]): RunningContainer[] =>
+    timesMs.map((createdMs, index) => ({ createdMs, firstLogged: NEW_EPOCH, ...changes[index] }));
+  const PURGED = { ...loggedAt(0x200000009n, 200_000), snapshot: 0x200000010n };
+
+  it.each<[string, RunningContainer[]]>([
+    ['one has received a transaction of the old ones', createdAt([0, 0, 0], {}, loggedAt(OLD_EPOCH, -5000))],
+    ['one has logged a write before the second was created', createdAt([2800, 0, 1400], {}, loggedAt(OLD_EPOCH, 1000))],
+    [
+      'one has logged a write before the second has started',
+      createdAt([0, 0, 0], loggedAt(OLD_EPOCH, 9000), { startedMs: 30_000 }, { startedMs: 60_000 }),
+    ],
+    ['none has the start of their first epoch', createdAt([0, 600, 1200], {}, loggedAt(MID_EPOCH, 1000))],
+    ['they were created hours apart, and one has purged its logs', createdAt([0, 4e6, 8e6], PURGED)],
+  ])('are not compared with any old logs if %s', async (_, containers) => {
     world.members = 3;
-    world.creationIntervalMs = 700;
-    world.runningLog = { epoch: 2, generation: CURRENT };
-    await world.leaveLog(0, [app.create('/orders')], 1, 1);
-    expect((await examine()).restored).toEqual([volumeOf(0)]);
+    world.containers = containers;
+    await world.leaveLog(0, [app.create('/foreign')], OTHER_SERVER);
+    await expectNoLoss();
   });
 
-  it('hides no loss of a single server, into which one of the old logs was copied', async () => {
-    world.runningLog = { epoch: 0, generation: 0 };
-    await world.leaveLog(1, [app.create('/orders')]);
-    expect((await examine()).restored).toEqual([volumeOf(1)]);
+  it.each<[string, RunningContainer[]]>([
+    [
+      'two have logged a write before the third was created',
+      createdAt([1400, 0, 700], {}, loggedAt(NEW_EPOCH.zxid, 1000)),
+    ],
+    ['they were created ten seconds apart', createdAt([0, 10_000, 20_000])],
+    ['the third has joined an hour later', createdAt([0, 0, 4e6], {}, {}, loggedAt(0x200000009n, 4.1e6))],
+    ['all have purged the start of their epoch', createdAt([0, 0, 0], PURGED, PURGED, PURGED)],
+    ['the files with the start of their epoch are unknown', [{}, {}, loggedAt(0x200000009n, 9000)]],
+    [
+      'the old ones have run until their start',
+      createdAt([0, 0, 0]).map((one) => ({ ...one, createdMs: -40_000, startedMs: 0 })),
+    ],
+    ['an old log was copied into the only one', createdAt([0], loggedAt(9n, -5000))],
+  ])('have lost the old logs if %s', async (_, containers) => {
+    world.members = containers.length;
+    world.containers = containers;
+    await world.leaveLog(CURRENT - 1, [app.create('/orders')], 1, 1);
+    expect((await examine()).restored).toEqual([volumeOf(CURRENT - 1)]);
+  });
+
+  it('have not lost a znode whose deletion only a later member has logged', async () => {
+    world.members = 3;
+    await world.leaveLog(0, [app.create('/job')]);
+    await world.leaveLog(CURRENT, [app.delete('/job')], 2);
+    await expectNoLoss();
   });
 });
 
