@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
+import { limitHeapGrowth } from '../runtime/process/heap-growth.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import type { UiContext } from './context.js';
 import type { Download } from './downloads/download.js';
@@ -80,6 +81,8 @@ export async function serve(context: UiContext, { port, page, signal, onListen }
   });
   try {
     await onListen(`http://127.0.0.1:${(server.address() as AddressInfo).port}/#token=${token}`);
+    // V8 sets its next limit at each full collection, so this would be too late at the start of a large export.
+    await limitHeapGrowth();
     await monitor.run(context, signal);
   } finally {
     server.close().closeAllConnections();

@@ -1,6 +1,6 @@
 /**
  * Makes V8 collect garbage early for the rest of the process. Otherwise the heap grows to four times the memory in use.
- * Call this only before work that needs much memory, because it costs CPU time, and code that loads later has to be
+ * Call this only in a process that can need much memory, because it costs CPU time, and code that loads later has to be
  * recompiled.
  */
 export async function limitHeapGrowth(): Promise<void> {
