@@ -266,6 +266,6 @@ describe('on native Windows', () => {
     const attribute = async (name: string, path: string) =>
       (await execa('git', ['check-attr', name, path], { cwd })).stdout;
     expect(await attribute('eol', 'src/engine/docker/signal-command.sh')).toMatch(/: lf$/);
-    expect(await attribute('text', 'test/released/v1/surface.json')).toMatch(/: unset$/);
+    expect(await attribute('text', 'test/released/v1/ensemble.json')).toMatch(/: unset$/);
   });
 });

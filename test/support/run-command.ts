@@ -15,8 +15,8 @@ import { FakeZooKeeper, openFakeSession } from '../fakes/fake-session.js';
 import { FakeAgentProcesses } from '../fakes/fake-agent-processes.js';
 import type { FakeMembers } from '../fakes/fake-members.js';
 import { FakeWatchdog } from '../fakes/fake-watchdog.js';
-import { expectReleasedFields } from '../released/json-released.js';
 import { loadCommand } from './commands.js';
+import { expectDocumentedFields } from './json/json-printed.js';
 import { expectCommandsToEndLines } from './printed-commands.js';
 
 export interface RunWorld {
@@ -238,7 +238,7 @@ export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
 
 /**
  * Runs `zkd <id> <argv>`. If `world` is an error, opening the engine fails with it. Any JSON output is checked against
- * the released shapes.
+ * the documented shapes.
  */
 export async function runCommand(
   id: string,
@@ -255,7 +255,7 @@ export async function runCommand(
     // A test that repeats a command must not keep timers and I/O from running.
     await nextTurn();
     await new command([...argv], replaceContext(ownConfig, ports))._run();
-    if (hasJsonFlag(argv)) expectReleasedFields(id, stdout());
+    if (hasJsonFlag(argv)) expectDocumentedFields(id, stdout());
     else expectCommandsToEndLines(`${stdout()}\n${stderr()}`);
     return {
       stdout: stdout(),

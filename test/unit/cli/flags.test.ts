@@ -40,7 +40,12 @@ it('finds the commands', () => {
 describe.each(commands)('%s', (id, command) => {
   const flags = Object.entries(flagsOf(command));
 
-  // Which flags have a variable at all is frozen: test/commands/released-surface.test.ts.
+  it('reads ZKD_DRY_RUN if it has --dry-run', () => {
+    const dryRun = flagsOf(command)['dry-run'];
+    expect(dryRun?.env).toBe(dryRun && 'ZKD_DRY_RUN');
+  });
+
+  // test/commands/surface.txt lists which flags have a variable at all.
   it('names the variable of a flag ZKD_<FLAG>', () => {
     for (const [name, { env }] of flags)
       expect([undefined, `ZKD_${name.toUpperCase().replaceAll('-', '_')}`], `--${name}`).toContain(env);

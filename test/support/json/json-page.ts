@@ -24,7 +24,8 @@ zkd cluster status --json | jq .healthy
   \`config exec\`, \`cluster run -- COMMAND\` and \`znode watch -- COMMAND\`. To get their document, use \`--result FILE\` if
   the command has that flag. If they fail before the program starts, \`--json\` prints the error on stdout.
 - With \`--json\`, zkd never prompts. Use \`--yes\` to confirm a change.
-- Later releases may add fields and values, but [never remove any](compatibility.md). Ignore those that you do not know.
+- Later releases may add fields and values, so ignore those that you do not know. If one is removed or changed, the
+  changelog has an [upgrade step](compatibility.md).
 
 ## Types
 

@@ -1,6 +1,6 @@
 /**
- * JSON documents of all releases keep their fields. `test/support/run-command.ts` checks the documents that tests
- * really print.
+ * The files that describe the JSON documents follow the types in the sources. `test/support/run-command.ts` checks the
+ * documents that tests really print.
  */
 import { readFileSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -10,24 +10,16 @@ import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { BUILTINS } from '../../src/cli/shell/builtins.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
-import { RELEASED_JSON } from '../released/json-released.js';
-import { jsonFieldsTable } from '../released/json-help.js';
-import { jsonPage } from '../released/json-page.js';
-import { findJsonBreaks } from '../released/json-shapes.js';
-import { templateFieldsTable } from '../released/json-template-fields.js';
-import { readJsonShapes } from '../released/json-types.js';
-import { expectNoBreaks } from '../released/surface-breaks.js';
+import { jsonFieldsTable } from '../support/json/json-help.js';
+import { jsonPage } from '../support/json/json-page.js';
+import { templateFieldsTable } from '../support/json/json-template-fields.js';
+import { readJsonShapes } from '../support/json/json-types.js';
 import { flagsOf, loadCommands } from '../support/commands.js';
 import { createLockWorld, enqueue } from '../support/worlds/lock-world.js';
 
 useFakeHostPorts();
 
 const shapes = readJsonShapes(fileURLToPath(new URL('../../src/', import.meta.url)));
-
-it.each(RELEASED_JSON)('every field of $release still exists, with its type and its values', (released) => {
-  expect(Object.keys(released.shapes.results)).toContain('cluster up');
-  expectNoBreaks(findJsonBreaks(released.shapes, shapes), released.file);
-});
 
 const summaries = Array.from(await loadCommands(), ([id, command]) => ({
   name: id.replaceAll(':', ' '),
@@ -63,6 +55,10 @@ it('docs/json.md describes the documents as they are', async () => {
   await expect(jsonPage(shapes)).toMatchFileSnapshot('../../docs/json.md');
 });
 
+it('printed documents are checked against the fields as they are', async () => {
+  await expect(`${JSON.stringify(shapes, null, 2)}\n`).toMatchFileSnapshot('../support/json/json-fields.json');
+});
+
 it('the help lists the fields as they are', async () => {
   await expect(jsonFieldsTable(commands, shapes)).toMatchFileSnapshot('../../src/cli/help/json-fields.json');
 });
@@ -71,8 +67,8 @@ it('templates know the fields as they are', async () => {
   await expect(templateFieldsTable(summaries, shapes)).toMatchFileSnapshot('../../src/cli/output/template/fields.json');
 });
 
-it('the --result file has the fields of the first release if zkd itself fails', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
+it('the --result file has all its fields if zkd itself fails', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-result-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const world = await createLockWorld();
   const path = '/locks/job';
