@@ -1,4 +1,4 @@
-// The calls of `config apply` whose results are frozen. Both the capture and the test use this file.
+// The calls of `config apply` whose results are recorded in config-results.json.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isUtf8 } from 'node:buffer';

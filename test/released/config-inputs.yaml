@@ -1,5 +1,5 @@
 # Files for "zkd config apply". Each is applied once without --app and once with "--app shop", or with its own "app".
-# "file" is the name under which zkd gets it; "-" is stdin. Add samples, but never change one: see README.md.
+# "file" is the name under which zkd gets it; "-" is stdin. config-results.json has the result of each call.
 nested YAML:
   file: config.yaml
   text: |

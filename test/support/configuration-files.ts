@@ -33,6 +33,7 @@ const REFERENCES = ['$A', '${A}', '${A}x', '${B:-d}', '${B-$A}', '${A:+${A}y}', 
 const UNQUOTED = [...TEXT.filter((piece) => !/["'$]/.test(piece)), ...REFERENCES, '$ '];
 
 /** Starts with an assignment, so that there is a variable to refer to. */
+const DOTENV_ESCAPES = ['\\"', '\\\\', '\\n', '\\$A', '\\q', '\\a', '\\f', '\\`', '\\0123', '\\0x'];
 export const dotenvFile: fc.Arbitrary<string> = joined(
   oneOf('A=1\n', 'A=\n', "A='$B'\n"),
   fileOf(
@@ -46,10 +47,10 @@ export const dotenvFile: fc.Arbitrary<string> = joined(
           oneOf('=', ' = ', ': ', ':'),
           fc.oneof(
             textOf([...UNQUOTED, '\\', 'x"', "x'"]),
-            joined(oneOf('"'), textOf([...UNQUOTED, "'", '\\"', '\\\\', '\\n', '\\$A', '\\q', '\n']), oneOf('"')),
+            joined(oneOf('"'), textOf([...UNQUOTED, "'", ...DOTENV_ESCAPES, '\n']), oneOf('"')),
             joined(oneOf("'"), textOf([...UNQUOTED, '"', "\\'x", '\\\\', '\\n', '\n']), oneOf("'")),
           ),
-          oneOf('', '', ' ', ' # c'),
+          oneOf('', '', ' ', ' # c', '\t# c'),
         ),
       },
     ),

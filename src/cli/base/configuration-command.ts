@@ -2,9 +2,7 @@
  * The base class of the `config` commands. It reads keys and reports unreadable ones, changes keys, and hides secrets.
  */
 import {
-  appsOfInterpretations,
   changeKeys,
-  chooseInterpretation,
   compareWithFile,
   findSecrets,
   parseFile,
@@ -20,7 +18,6 @@ import {
   type KeyRange,
   type KeyChange,
   type KeyDifference,
-  type Interpretations,
 } from '../../services/configuration/index.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { declareSelf } from '../../servers/sessions/index.js';
@@ -88,29 +85,21 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
     return { changed, version: revision, dryRun };
   }
 
-  /** Reads and parses a file, or stdin for `-`. With the option `app`, all its keys belong to that application. */
-  protected async readFile(file: string, options: FileOptions): Promise<Interpretations> {
-    const bytes = await readInput(file, this.context.stdin, { label: 'The file', maxKilobytes: 16 * 1024 });
-    return parseFile(bytes, file === '-' ? 'standard input' : file, options);
+  /**
+   * Reads and parses a file, or stdin for `-`, and warns about likely mistakes in it. With the option `app`, all its
+   * keys belong to that application.
+   */
+  protected async readFile(path: string, options: FileOptions): Promise<ConfigurationFile> {
+    const bytes = await readInput(path, this.context.stdin, { label: 'The file', maxKilobytes: 16 * 1024 });
+    const file = await parseFile(bytes, path === '-' ? 'standard input' : path, options);
+    this.warnAboutFile(file, options.app);
+    return file;
   }
 
-  /**
-   * Compares a file with the stored configuration of the applications that it names, and warns about likely mistakes in
-   * the file.
-   */
-  protected async compare(
-    session: ZooKeeperSession,
-    root: string,
-    interpretations: Interpretations,
-  ): Promise<KeyComparison & { readonly file: ConfigurationFile }> {
-    const configuration = await readConfiguration(session, {
-      root,
-      prefix: prefixOf(appsOfInterpretations(interpretations)),
-      signal: this.interruption(),
-    });
-    const file = chooseInterpretation(interpretations, configuration.keys);
-    this.warnAboutFile(file, interpretations.app);
-    return { ...compareWithFile(configuration, file), file };
+  /** Compares a file with the stored configuration of the applications that it names. */
+  protected async compare(session: ZooKeeperSession, root: string, file: ConfigurationFile): Promise<KeyComparison> {
+    const range = { root, prefix: prefixOf(file.apps), signal: this.interruption() };
+    return compareWithFile(await readConfiguration(session, range), file);
   }
 
   private warnAboutFile({ apps, values, ambiguities, warnings }: ConfigurationFile, app: string | undefined): void {

@@ -41,9 +41,9 @@ The top level of the file names the applications. For a file that has the keys o
   async run(): Promise<ChangeDocument> {
     const { args, flags } = await this.parse(ConfigApply);
     const { root, prune } = flags;
-    const interpretations = await this.readFile(args.file, flags);
+    const file = await this.readFile(args.file, flags);
     return this.sessions.run(async (session) => {
-      const comparison = await this.compare(session, root, interpretations);
+      const comparison = await this.compare(session, root, file);
       const changes = changesOf(comparison, { prune });
       if (prune) this.reportDenied(comparison.denied);
       const { differences, ephemeral } = comparison;
@@ -71,7 +71,7 @@ The top level of the file names the applications. For a file that has the keys o
           changes.length > 0 ? [{ text: `${formatActions({ set: changes.length - remove, remove }, 'key')}?` }] : [],
         isConfirmed: prune,
       }).catch((error: unknown) => {
-        throw withLineOfKey(error, comparison.file);
+        throw withLineOfKey(error, file);
       });
       this.output.summarize(summaryOf(result));
       return result;

@@ -38,9 +38,9 @@ export default class ConfigDiff extends ConfigurationCommand<DiffResult> {
 
   async run(): Promise<DiffResult> {
     const { args, flags } = await this.parse(ConfigDiff);
-    const interpretations = await this.readFile(args.file, flags);
+    const file = await this.readFile(args.file, flags);
     const different = await this.sessions.run(async (session) => {
-      const comparison = await this.compare(session, flags.root, interpretations);
+      const comparison = await this.compare(session, flags.root, file);
       this.reportDenied(comparison.denied);
       const differences = comparison.differences.filter((difference) => !flags['ignore-extra'] || !isExtra(difference));
       this.output.print(await this.describeDifferences(session, differences, flags));

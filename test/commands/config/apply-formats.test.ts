@@ -37,60 +37,49 @@ const apply = (name: string, text: string, ...flags: string[]): Promise<RunResul
 const LIVE = 'spring:\n  profiles: live\nport: 8080\n';
 const LIVE_AS_PLAIN: Keys = { 'shop/spring.profiles': 'live', 'shop/port': '80' };
 
-describe('a file that releases have read differently', () => {
+describe('the keys of a file', () => {
   it.each<[string, string, Keys, Keys]>([
-    ['a.yml', LIVE, LIVE_AS_PLAIN, { 'shop/port': '8080' }],
-    ['-', LIVE, LIVE_AS_PLAIN, { 'shop/port': '8080' }],
-    ['a.yml', 'spring.profiles: "!a"\nport: 1', { 'shop/spring.profiles': '!a' }, { 'shop/port': '1' }],
-    ['a.properties', 'color: "red" # new', { 'shop/color': 'blue' }, { 'shop/color': 'red' }],
-    ['a.properties', 'hosts: [b]', { 'shop/hosts[0]': 'a' }, { 'shop/hosts[0]': 'b' }],
-    ['a.env', 'A: 2\nB: ${A}/y', { 'shop/B': '${A}/x' }, { 'shop/A': '2', 'shop/B': '${A}/y' }],
-  ])('keeps the earlier interpretation that the stored keys show: %s %j', async (name, text, before, changed) => {
+    ['a.yml', LIVE, LIVE_AS_PLAIN, { 'shop,live/port': '8080' }],
+    ['a.properties', 'color: "red" # new', { 'shop/color': 'blue' }, { 'shop/color': '"red" # new' }],
+    ['a.env', 'A: [2]\nB: ${A}/y', { 'shop/B': '${A}/x' }, { 'shop/A': '[2]', 'shop/B': '[2]/y' }],
+  ])('do not depend on the stored keys: %s %j', async (name, text, before, keys) => {
+    await apply(name, text);
+    expect(await storedKeys()).toEqual(keys);
+    world = createZnodeWorld('config');
     store(before);
-    const { exitCode, stderr } = await apply(name, text);
-    expect(exitCode).toBe(0);
-    expect(stderr).toMatch(/the stored key "shop\/.*" shows that an earlier release/s);
-    expect(await storedKeys()).toEqual({ ...before, ...changed });
-    expect(await run('diff', name, text, [])).toMatchObject({ exitCode: 0, stdout: '' });
+    expect((await apply(name, text)).stderr).not.toContain('Warning');
+    expect(await storedKeys()).toEqual({ ...before, ...keys });
   });
+});
 
-  it.each<[string, string, Keys, Keys]>([
-    ['a.yml', LIVE, { 'shop/port': '80', 'shop,live/port': '81' }, { 'shop,live/port': '8080' }],
-    ['a.properties', 'color: "red"', { 'shop/color': '"blue"' }, { 'shop/color': '"red"' }],
-    ['a.env', 'A: 2\nB: ${A}/y', { 'shop/B': '1/x' }, { 'shop/A': '2', 'shop/B': '2/y' }],
-  ])('keeps the current interpretation without a warning: %s %j', async (name, text, before, changed) => {
-    store(before);
-    expect((await apply(name, text)).stderr).not.toContain('earlier release');
-    expect(await storedKeys()).toEqual({ ...before, ...changed });
-  });
-
-  it("does not overwrite the application's keys with those of a new profile", async () => {
-    store({ 'shop/port': '8080' });
-    expect((await apply('a.yml', LIVE)).stderr).toContain('earlier releases stored other keys');
-    expect(await storedKeys()).toEqual({ 'shop/port': '8080', 'shop,live/port': '8080' });
-  });
-
-  it.each<[string, string, Keys]>([
-    ['a.yml', LIVE, { ...LIVE_AS_PLAIN, 'shop,live/port': '81' }],
-    ['a.yml', LIVE, { ...LIVE_AS_PLAIN, 'shop/spring.profiles': 'test' }],
-    ['a.properties', 'port: 8080 # new', { 'shop/port': '80' }],
-    ['a.yml', 'spring.profiles: "!a"\nport: 1', { 'shop/port': '80' }],
-  ])('needs --format if the stored keys do not decide: %s %j', async (name, text, before) => {
-    store(before);
+describe('YAML under the name of another format', () => {
+  it.each([
+    ['a.properties', 'db:\n  # the primary\n  url: x', 'db.url'],
+    ['a.properties', '{db: {url: x}}', 'db.url'],
+    ['.env', 'db:\n  url: x', 'db.url'],
+    ['a.env', 'urls:\n- x', 'urls[0]'],
+    ['a.properties', 'url: |-\n  x', 'url'],
+    ['a.json', '{url: x}', 'url'],
+  ])('is rejected until the suggested --format yaml is passed: %s %j', async (name, text, key) => {
+    store({ [`shop/${key}`]: 'old' });
     const { exitCode, stderr } = await apply(name, text, '--prune');
     expect(exitCode).toBe(2);
-    expect(stderr).toContain('--format plain-yaml');
-    expect(await storedKeys()).toEqual(before);
-    expect((await apply(name, text, '--format', 'plain-yaml')).exitCode).toBe(0);
-    expect((await storedKeys())['shop/port']).toMatch(/^(1|8080)$/);
+    expect(stderr).toMatch(/line 1: .*--format yaml/s);
+    expect(await storedKeys()).toEqual({ [`shop/${key}`]: 'old' });
+    await apply(name, text, '--prune', '--format', 'yaml');
+    expect(await storedKeys()).toEqual({ [`shop/${key}`]: 'x' });
   });
 });
 
 describe('--format', () => {
-  it('overrides what the stored keys show', async () => {
-    store(LIVE_AS_PLAIN);
-    await apply('a.yml', LIVE, '--format', 'yaml');
-    expect(await storedKeys()).toEqual({ ...LIVE_AS_PLAIN, 'shop,live/port': '8080' });
+  it('plain-yaml stores the profile like any other key', async () => {
+    await apply('a.yml', LIVE, '--format', 'plain-yaml');
+    expect(await storedKeys()).toEqual({ ...LIVE_AS_PLAIN, 'shop/port': '8080' });
+  });
+
+  it('properties ignores the nesting of a file', async () => {
+    await apply('a.properties', 'a:\n  b: 1', '--format', 'properties');
+    expect(await storedKeys()).toEqual({ 'shop/a': '', 'shop/b': '1' });
   });
 
   it.each([
@@ -110,20 +99,15 @@ describe('config apply', () => {
     ['a.properties', 'x=1\na/b=2', 'line 2: "shop/a/b" is stored as "shop/a.b"'],
     ['a.yml', 'a:\n  b/c: 2', 'line 2: "shop/a.b/c" is stored as "shop/a.b.c"'],
     ['a.yml', 'a.b: 1\na:\n  b: 2', 'line 3: "shop/a.b" replaces the value in line 1'],
-    ['a.json', '{\n"a": 1,\nb: 2\n}', 'line 3 is not valid JSON'],
-    ['a.properties', 'a:\n b=1', 'zkd reads YAML'],
-    ['.env', 'a:\n  b: 1', 'zkd reads YAML'],
-    ['.env', 'A=1\nB= # none', 'line 2: zkd drops the comment'],
-    ['.env', String.raw`A="C:\files"`, 'line 1: compose reads a backslash'],
-    ['.env', "A='C:\\'\nB='x'", 'line 1: the value ends with a backslash'],
   ])('warns if %s %j is not stored as written', async (name, text, warning) => {
     expect(await apply(name, text)).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(warning) as string });
   });
 
   it.each([
     ['a.properties', 'a/b=1\na.b=2', 'line 2: "shop/a.b" and "shop/a/b" in line 1'],
-    ['a.properties', 'a:\n  b/c: 1\n  b.c: 2', 'line 3: "shop/a.b.c" and'],
+    ['a.yml', 'a:\n  b/c: 1\n  b.c: 2', 'line 3: "shop/a.b.c" and'],
     ['a.yml', 'a/b: 1\n---\na:\n  b: 2', 'line 4: "shop/a.b" and "shop/a/b" in line 1'],
+    ['a.json', '{\n"a": 1,\nb: 2\n}', 'line 3: this is not valid JSON'],
     ['a.json', '{\n"a": true // for now\n}', 'line 2: JSON does not allow comments'],
     ['-', '{"a": "http://b",\n"c": /* two */ 2,\n}', 'line 2: JSON does not allow comments'],
     ['-', '{"a": 1 // c\n, b: http://x}', 'line 1: JSON does not allow comments'],
@@ -149,12 +133,10 @@ describe('config apply', () => {
     expect(await storedKeys()).toEqual({ 'shop/log': '' });
   });
 
-  it('rejects an empty key with keys below it, unless those are stored without it', async () => {
-    const text = 'a.b=1\na=\n';
-    const rejected = await apply('a.properties', text);
-    expect(rejected).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('line 2') as string });
+  it('rejects an empty key with keys below it, even if those are stored', async () => {
     store({ 'shop/a.b': '0' });
-    expect((await apply('a.properties', text)).stderr).toContain('line 2: "shop/a" is not stored');
-    expect(await storedKeys()).toEqual({ 'shop/a.b': '1' });
+    const rejected = await apply('a.properties', 'a.b=1\na=\n');
+    expect(rejected).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('line 2') as string });
+    expect(await storedKeys()).toEqual({ 'shop/a.b': '0' });
   });
 });

@@ -1,6 +1,6 @@
 /**
- * After `config apply`, `config export` must return what the format's own parser reads, unless zkd has reported a
- * difference or rejected the file with its line. Parsers that are separate programs read all files in one run.
+ * After `config apply`, `config export` must return what the format's own parser reads, unless zkd has rejected
+ * the file with its line. Parsers that are separate programs read all files in one run.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -25,8 +25,6 @@ interface AppliedFile {
 }
 
 const FILE_COUNT = 60;
-/** The warnings that zkd does not read the file as its own parser does. */
-const REPORTED_DIFFERENCE = /compose reads|zkd reads YAML/;
 
 const folder = await mkdtemp(join(tmpdir(), 'zkd-parsers-'));
 afterAll(() => rm(folder, { recursive: true }));
@@ -44,7 +42,6 @@ async function applyFiles(files: fc.Arbitrary<string>, extension: string): Promi
       expect(stderr, JSON.stringify(text)).toMatch(/line \d+/);
       continue;
     }
-    if (REPORTED_DIFFERENCE.test(stderr)) continue;
     const keys = (await world.json('export', [])).document['keys'] as { key: string; value: string }[];
     accepted.push({ path, text, stderr, exported: Object.fromEntries(keys.map(({ key, value }) => [key, value])) });
   }

@@ -55,11 +55,12 @@ function plainTextOf(key: string, value: Buffer, format: KeyFormat): string {
 
 /**
  * Adds quotes only if needed. In single quotes, shells and other readers take every character literally except the
- * single quote.
+ * single quote. Compose also reads a backslash before the closing quote as an escape.
  */
 function quoteForShell(text: string): string {
   if (/^[\w@%+:,./-]*$/.test(text)) return text;
-  return text.includes("'") ? `"${text.replace(/[\\"$`]/g, '\\$&')}"` : `'${text}'`;
+  const needsDoubleQuotes = text.includes("'") || text.endsWith('\\');
+  return needsDoubleQuotes ? `"${text.replace(/[\\"$`]/g, '\\$&')}"` : `'${text}'`;
 }
 
 /**

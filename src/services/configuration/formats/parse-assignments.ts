@@ -29,20 +29,15 @@ export function parseAssignments(
   { format, app }: AssignmentOptions,
 ): ConfigurationFile {
   const problems = new Set<string>();
-  const warnings = new Set<string>();
   const report: ReportProblem = (line, problem) => void problems.add(`line ${line}: ${problem}`);
-  const warn: ReportProblem = (line, problem) => void warnings.add(`line ${line}: ${problem}`);
-  const parsed = format === 'properties' ? parseProperties(lines, report) : parseDotenv(lines, report, warn);
+  const parsed = format === 'properties' ? parseProperties(lines, report) : parseDotenv(lines, report);
   const assignments = parsed.flat();
   if (assignments.length > MAX_KEYS) throw invalidFileError(source, [`it has more than ${MAX_KEYS} keys`]);
   const documents = parsed.filter(({ length }) => length > 0).map((document) => documentOf(document, app, report));
   const [first, second] = documents;
   if (problems.size > 0) throw invalidFileError(source, [...problems]);
   if (!first) throw invalidFileError(source, ['line 1: it has no keys']);
-  if (app !== undefined) {
-    const keys = joinDocuments(documents, app, source);
-    return { ...keys, warnings: [...warnings, ...keys.warnings], ambiguities: [] };
-  }
+  if (app !== undefined) return { ...joinDocuments(documents, app, source), ambiguities: [] };
   const line = second?.line ?? assignments.find(({ name }) => !/[./]/.test(name))?.line;
   if (line !== undefined)
     throw new ZkdError('usage', `Line ${line} of ${source} does not name an application: pass --app`, {
@@ -50,7 +45,7 @@ export function parseAssignments(
     });
   const keys = collectKeys(first.entries);
   const apps = new Set([...keys.values.keys()].map(appOf));
-  return { ...keys, apps, lists: first.lists, warnings: [...warnings, ...keys.warnings], ambiguities: [] };
+  return { ...keys, apps, lists: first.lists, ambiguities: [] };
 }
 
 function documentOf(assignments: readonly Assignment[], app: string | undefined, report: ReportProblem): FileDocument {

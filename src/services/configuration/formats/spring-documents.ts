@@ -16,15 +16,11 @@ export interface FileDocument extends Pick<FileKeys, 'lists'> {
 
 const PROFILE_KEY = /^[^/]+\/spring\.(profiles|config\.activate\.on[-_]?profile)(\[\d+\])?$/i;
 const CONDITION = /^[^/]+\/spring\.config\.activate\./;
-
-/** Whether the key tells Spring when its document applies. Such keys are not stored. */
-export const isActivationKey = (key: string): boolean => PROFILE_KEY.test(key) || CONDITION.test(key);
-
-export const hasSlashInMapKey = (name: string): boolean => /\[[^\]]*\/[^\]]*\]/.test(name);
+const SLASH_IN_MAP_KEY = /\[[^\]]*\/[^\]]*\]/;
 
 /** Returns why a name cannot be stored with the meaning that it has in Spring, or undefined if it can. */
 export function problemOfName(name: string): string | undefined {
-  if (hasSlashInMapKey(name)) return 'a slash in a map key cannot be stored: Spring Cloud would read a dot';
+  if (SLASH_IN_MAP_KEY.test(name)) return 'a slash in a map key cannot be stored: Spring Cloud would read a dot';
   try {
     parseKey(name);
     return undefined;

@@ -45,6 +45,7 @@ describe('keys as a file', () => {
       'it\'s $5 "or" `so`\\',
       'two\nlines\n\n',
       '# none',
+      'C:\\data\\',
       '~',
       'a=b',
       '!x',
@@ -61,6 +62,10 @@ describe('keys as a file', () => {
     } finally {
       rmSync(folder, { recursive: true });
     }
+  });
+
+  it('are in double quotes if they end with a backslash, which would escape a single quote for compose', async () => {
+    expect((await format({ 'app/dir': 'C:\\data\\' }, 'dotenv')).toString()).toBe('DIR="C:\\\\data\\\\"\n');
   });
 
   it('are escaped in the properties format', async () => {

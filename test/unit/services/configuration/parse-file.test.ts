@@ -1,10 +1,9 @@
 /** Tests that each format is read by its own rules, and Spring's syntax as Spring reads it. */
 import { expect, it } from 'vitest';
-import { chooseInterpretation, parseFile } from '../../../../src/services/configuration/index.js';
+import { parseFile } from '../../../../src/services/configuration/index.js';
 
 async function read(name: string, content: string | Buffer, app: string | null = 's'): Promise<Record<string, string>> {
-  const readings = await parseFile(Buffer.from(content), name, { app: app ?? undefined });
-  const { values } = chooseInterpretation(readings, new Map());
+  const { values } = await parseFile(Buffer.from(content), name, { app: app ?? undefined });
   return Object.fromEntries([...values].map(([key, value]) => [key, String(value)]));
 }
 
@@ -21,12 +20,17 @@ it.each<[string, string | Buffer, Record<string, string>]>([
   ],
   ['a.properties', Buffer.from('a=1\na=é', 'latin1'), { 's/a': 'é' }],
   ['a.properties', 'a=1\n#---\nspring.config.activate.on-profile=x\na=${b}', { 's/a': '1', 's,x/a': '${b}' }],
-  ['a.properties', 'a:\n  b: "1"', { 's/a.b': '1' }],
-  ['.env', 'export A=1 # c\r\nB = a#b \nC=\nD= # c', { 's/A': '1', 's/B': 'a#b', 's/C': '', 's/D': '' }],
+  ['a.properties', 'a:\n  b=1\nc:\n  d: 2', { 's/a': '', 's/b': '1', 's/c': '', 's/d': '2' }],
+  ['a.properties', 'a:\n  # c\nb: 1', { 's/a': '', 's/b': '1' }],
+  ['.env', 'A="\nb:\n  c: 1"', { 's/A': '\nb:\n  c: 1' }],
+  ['.env', 'A=1\t# c', { 's/A': '1\t# c' }],
+  ['.env', 'A="\\a\\b\\f\\v\\0123\\012\\`"', { 's/A': '\x07\b\f\vS\\12\\`' }],
+  ['.env', "A='1\\'\n2'", { 's/A': "1'\n2" }],
+  ['.env', 'export A=1 # c\r\nB = a#b \nC=\nD= # c', { 's/A': '1', 's/B': 'a#b', 's/C': '', 's/D': '# c' }],
   ['x/.env.live', `A='$b\\n' # c\nB="1\n\\"2\\"\\n\\$c"\nC=5$$`, { 's/A': '$b\\n', 's/B': '1\n"2"\n$c', 's/C': '5$' }],
   ['a.properties', '\\\n# c\na=1', { 's/a': '1' }],
   ['a.env', 'A: 1\nB=${A}${C:-2}', { 's/A': '1', 's/B': '12' }],
-  ['a.env', 'a: [1]', { 's/a[0]': '1' }],
+  ['a.env', 'a: [1]', { 's/a': '[1]' }],
   ['a.env', 'a: 1', { 's/a': '1' }],
   [
     'a.yml',
@@ -52,6 +56,8 @@ it.each([
   ['.env', 'A=1\nB="secret'],
   ['.env', 'A=1\nB="secret" more'],
   ['.env', 'A=1\nsecret'],
+  ['.env', "A=1\nB='secret\\'"],
+  ['.env', 'A: 1\nb:\n  c: secret'],
   ['a.yml', 'm:\n  "[a/b]": secret'],
   ['a.yml', 'm:\n  [a.b]: secret'],
   ['a.yml', 'a: 1\n---\nspring.profiles: "!x"'],
