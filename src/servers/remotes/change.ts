@@ -55,18 +55,10 @@ export function planAddition(request: AddRequest): ChangePlan<AddAction> {
   };
 }
 
-/** Returns the file for a remote. Releases that would misread the remote do not read that file. */
-function fileFor(remote: Remote, files: RemoteFiles): string {
-  const { access, usesTicket } = remote;
-  if ('version' in toEntry(remote)) return files.versionedFile;
-  if (usesTicket || (access['client-config'] ?? access['server-principal']) !== undefined) return files.loginFile;
-  return (access.kube ?? access['exec-via']) === undefined ? files.file : files.platformFile;
-}
-
-/** The new entry is written before an old one in another file is removed, so that a kill loses no remote. */
+/** Puts a new remote into the main file. A replaced one stays in its file, so that a single write replaces it. */
 function withRemote(current: readonly StoredRemotes[], { files, remote }: AddRequest): StoredRemotes[] {
   const { name } = remote;
-  const path = fileFor(remote, files);
+  const path = holdersOf(current, name)[0]?.file ?? files.file;
   const added = current
     .filter(({ file }) => file === path)
     .map((stored) => ({ ...stored, entries: new Map(stored.entries).set(name, toEntry(remote)) }));

@@ -9,14 +9,14 @@ import { formatList } from '../../runtime/text/plural.js';
 import { parseRemotes, remoteIn, type StoredRemotes } from './format.js';
 import type { Remote } from './remote.js';
 
-/** The paths of the files, which never depend on the working directory, because a remote can run a command. */
+/**
+ * The paths of the files, which never depend on the working directory, because a remote can run a command. New remotes
+ * go to `file`. The other files have the same format, and hold remotes that releases up to 0.11.0 have added.
+ */
 export interface RemoteFiles {
   readonly file: string;
-  /** Has the remotes with `--kube` or `--exec-via`. Release 0.3.0 would misread them, or reject the whole file. */
   readonly platformFile: string;
-  /** Has the remotes with Kerberos settings or `--client-config`. Release 0.4.0 would connect without these. */
   readonly loginFile: string;
-  /** Has all later kinds of remotes. Every release that reads this file checks the version of each entry. */
   readonly versionedFile: string;
 }
 
@@ -71,7 +71,7 @@ export function findRemote(name: string, env: NodeJS.ProcessEnv): Remote | undef
   }
 }
 
-/** Two files have a name if an older release has added it again, or if zkd was killed while it replaced the remote. */
+/** Two files have a name if an earlier release has added it again, or was killed while it replaced the remote. */
 export function selectRemote(files: readonly StoredRemotes[], name: string): Remote | undefined {
   const [remote, other] = files.flatMap((stored) => remoteIn(stored, name) ?? []);
   if (!other) return remote;

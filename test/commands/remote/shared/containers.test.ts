@@ -8,13 +8,14 @@ import { createTargetWorld } from '../../../support/worlds/target-world.js';
 useFakeHostPorts();
 useQuickTime();
 
-const FILE = 'zkd/versioned-remotes.json';
+const FILE = 'zkd/remotes.json';
 const VERSION_2 = { version: 2, docker: 'store', context: 'eu', protect: true };
 
 let world: Awaited<ReturnType<typeof createTargetWorld>>;
 
-const store = (remotes: object) => writeFile(FILE, JSON.stringify({ version: 1, remotes }));
 const readEntries = async () => (JSON.parse(await readFile(FILE, 'utf8')) as { remotes: object }).remotes;
+const store = async (remotes: object) =>
+  writeFile(FILE, JSON.stringify({ version: 1, remotes: { ...(await readEntries()), ...remotes } }));
 
 beforeEach(async () => {
   world = await createTargetWorld();
@@ -24,13 +25,12 @@ beforeEach(async () => {
 });
 
 describe('a remote with --docker', () => {
-  it('is stored with its engine, in a file that older releases do not read', async () => {
+  it('is stored with its engine', async () => {
     await world.contact('DOCKER_CONTEXT=eu remote add prod --docker store --protect --replace');
     await world.contact('remote add local --docker store --chroot /app');
     const local = { 'docker-host': world.engine.endpoint.url, chroot: '/app' };
     expect(await readEntries()).toMatchObject({ prod: VERSION_2, local });
-    expect(await readdir('zkd')).toEqual(['remotes.json', 'versioned-remotes.json']);
-    expect(await readFile(world.file, 'utf8')).not.toContain('prod');
+    expect(await readdir('zkd')).toEqual(['remotes.json']);
     expect((await world.contact('remote ls')).stdout).toMatch(/shop +store in Docker context "eu" +yes/);
     expect((await world.contact('znode ls / --cluster local')).opened).toEqual(['store/app through a tunnel']);
   });
@@ -85,7 +85,7 @@ describe('a remote with --docker', () => {
 
 it('a remote of a later kind is refused and kept, while the others work', async () => {
   const later = { version: 3, connect: 'other', nomad: 'zk' };
-  await store({ shop: VERSION_2, later });
+  await writeFile(FILE, JSON.stringify({ version: 1, remotes: { shop: VERSION_2, later } }));
   expect(await world.contact('znode ls / --cluster later')).toMatchObject({ exitCode: 12, opened: [] });
   const { stdout, stderr } = await world.contact('remote ls');
   expect(stdout).toContain('shop');

@@ -1,4 +1,5 @@
-/** Remotes with Kerberos settings or --client-config, which have a file of their own, and those flags in commands. */
+/** Remotes with Kerberos settings or --client-config, and those flags in commands. */
+import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -38,13 +39,13 @@ describe('the file of login remotes', () => {
   });
 
   it.each(['--kerberos', '--server-principal zk/a', '--client-config client.properties --exec-via %h'])(
-    'takes a remote with %s, which earlier releases would misread',
+    'is not created for a remote with %s, which goes to remotes.json',
     async (flags) => {
       const { prepare, run, file, loginFile } = await createWorld();
-      await prepare('remote:add', `staging --connect zk1 --replace ${flags}`);
-      expect(await readFile(file, 'utf8')).not.toContain('staging');
-      expect(await readFile(loginFile, 'utf8')).toContain('staging');
-      const { stdout } = await run('remote:add', `staging --connect zk1 ${flags}`);
+      await prepare('remote:add', `hadoop --connect zk1 ${flags}`);
+      expect(await readFile(file, 'utf8')).toContain('hadoop');
+      expect(existsSync(loginFile)).toBe(false);
+      const { stdout } = await run('remote:add', `hadoop --connect zk1 ${flags}`);
       expect(stdout).toContain('already has these settings');
     },
   );

@@ -1,4 +1,4 @@
-/** Remotes with --kube and --exec-via, which have a file of their own. */
+/** Remotes with --kube and --exec-via, and the file in which earlier releases have stored them. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -37,12 +37,11 @@ async function createWorld() {
 }
 
 describe('a remote on Kubernetes', () => {
-  it('stores the current context, contacts no cluster, and leaves the file of earlier releases unchanged', async () => {
-    const { run, listed, file, env, readCalls } = await createWorld();
-    const before = await readFile(file, 'utf8');
+  it('stores the current context in remotes.json, and contacts no cluster', async () => {
+    const { run, listed, file, namesIn, env, readCalls } = await createWorld();
     expect((await run('remote:add', 'prod --kube prod/zk', { env })).stdout).toContain('prod/zk in context "eu-1"');
     expect(await listed()).toMatchObject([{ name: 'prod', kube: 'prod/zk', kubeContext: 'eu-1' }, { name: 'staging' }]);
-    expect(await readFile(file, 'utf8')).toBe(before);
+    expect(await namesIn(file)).toEqual(['prod', 'staging']);
     expect(await readCalls()).toEqual([expect.stringContaining('config view')]);
   });
 
@@ -79,12 +78,22 @@ describe('the file of platform remotes', () => {
     ]);
   });
 
-  it('gains and loses a remote that is replaced', async () => {
+  it('gains no remote', async () => {
     const { prepare, file, platformFile, namesIn } = await createWorld();
-    await prepare('remote:add', 'staging --connect zk1 --exec-via %h --replace');
-    expect([await namesIn(file), await namesIn(platformFile)]).toEqual([[], ['staging']]);
-    await prepare('remote:add', 'staging --connect zk1 --replace');
-    expect([await namesIn(file), await namesIn(platformFile)]).toEqual([['staging'], []]);
+    await writeFile(platformFile, VERSION_1);
+    await prepare('remote:add', 'new --connect zk1 --exec-via %h');
+    expect(await namesIn(file)).toEqual(['new', 'staging']);
+    expect(await readFile(platformFile, 'utf8')).toBe(VERSION_1);
+  });
+
+  it('keeps a remote that is replaced, and loses one that is removed', async () => {
+    const { prepare, listed, file, platformFile, namesIn } = await createWorld();
+    await writeFile(platformFile, VERSION_1);
+    await prepare('remote:add', 'vms --connect zk2:2181 --replace');
+    expect([await namesIn(file), await namesIn(platformFile)]).toEqual([['staging'], ['prod', 'vms']]);
+    expect(await listed()).toMatchObject([{ kube: 'prod/zk', protected: true }, {}, { connect: 'zk2:2181' }]);
+    await prepare('remote:rm', 'vms');
+    expect([await namesIn(file), await namesIn(platformFile)]).toEqual([['staging'], ['prod']]);
   });
 
   it.each([
