@@ -55,8 +55,9 @@ export async function saveRecord(engine: Engine, record: EnsembleRecord): Promis
   const saved = await listRecordVolumes(engine, record);
   if (saved.some((volume) => hasLaterRevision(volume, record))) throw concurrentChangeError(record.cluster);
   const created = saved.find((volume) => volume.name === name);
-  if (Object.entries(labels).some(([key, value]) => created?.labels[key] !== value))
-    throw concurrentChangeError(record.cluster);
+  // An earlier release may have saved the same record with a lower schema.
+  const compared = Object.keys(labels).filter((key) => key !== LABEL.schema);
+  if (compared.some((key) => created?.labels[key] !== labels[key])) throw concurrentChangeError(record.cluster);
   await finishSaving(engine, record);
 }
 

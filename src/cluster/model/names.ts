@@ -2,30 +2,22 @@
 import { InvalidValueError } from '../../errors.js';
 import { maskValue } from '../../runtime/text/encode-text.js';
 
-/** The version of the label format. zkd must not change an ensemble with a version that it does not know. */
-export const SCHEMA = '1';
-/** The format version of a resized ensemble. An older zkd would derive the wrong members from its size. */
-export const RESIZED_SCHEMA = '2';
 /**
- * The format version of a secure ensemble. An older zkd would consider its members unresponsive, and replace them with
- * plain ones.
+ * The version of the label format, which zkd writes for every ensemble. From this version on, settings may refer to
+ * private values. zkd must not change an ensemble with a version that it does not know.
  */
-export const SECURE_SCHEMA = '4';
-/** The format version of an ensemble with an alias, secure or not. An older zkd would set the wrong client ports. */
-export const ALIAS_SCHEMA = '5';
-/**
- * The format version of a secure ensemble whose keys were rotated, or whose members may trust users that are not in
- * their labels. An older zkd would replace rotated keys with new ones. It would also report the removal of such a user
- * as complete without restarting the members that still trust the user.
- */
-export const SECURE_V2_SCHEMA = '6';
-/** The format version of an ensemble with `--volume`. An older zkd would replace its members without those files. */
-export const HOST_FILES_SCHEMA = '7';
-/**
- * The format version of an ensemble whose settings refer to private values. An older zkd would give the members the
- * references instead of the values.
- */
-export const PRIVATE_VALUES_SCHEMA = '8';
+export const SCHEMA = '8';
+
+/** The versions that earlier releases have written, each named after what it has added. */
+export const EARLIER_SCHEMA = {
+  first: '1',
+  resized: '2',
+  secure: '4',
+  alias: '5',
+  /** Rotated keys, and users that members trust although they are not in their labels. */
+  rotatedKeys: '6',
+  hostFiles: '7',
+} as const;
 
 export const LABEL = {
   schema: 'zkd.schema',

@@ -7,19 +7,8 @@ import { ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../engine/images/index.js';
 import { newerFormatError, unknownLabels } from '../../runtime/stored-format.js';
 import { isAdoptionMark } from './adoption.js';
-import { hasAlias } from './alias.js';
 import type { Hosts, Membership, Ports, DesiredMember } from './members.js';
-import {
-  ALIAS_SCHEMA,
-  HOST_FILES_SCHEMA,
-  LABEL,
-  PRIVATE_VALUES_SCHEMA,
-  RESIZED_SCHEMA,
-  SECURE_V2_SCHEMA,
-  SCHEMA,
-  SECURE_SCHEMA,
-  type VolumeKind,
-} from './names.js';
+import { EARLIER_SCHEMA, LABEL, SCHEMA, type VolumeKind } from './names.js';
 import { concealStoredSecrets, listReferences, type PrivateValues } from './private-values.js';
 import type { Security } from './security.js';
 import { DEFAULT_SETTINGS, type ExplicitSettings, type Settings } from './settings.js';
@@ -58,28 +47,14 @@ export function withPrivateValues(record: EnsembleRecord, values: PrivateValues 
   return { ...record, privateValues: new Map([...known].filter(([id]) => used.includes(id))) };
 }
 
-/** Returns the lowest format version that can describe the ensemble, so that older releases can still manage it. */
-function schemaOf({ settings, membership, security, hosts }: EnsembleRecord): string {
-  if (listReferences(settings).length > 0) return PRIVATE_VALUES_SCHEMA;
-  if (settings.volume.length > 0) return HOST_FILES_SCHEMA;
-  const isRotated = (security?.keys?.generation ?? 1) > 1;
-  // A member may have loaded users that are not in its labels. Only versions of zkd that add users without a restart
-  // write `caGenerations`, so that field shows the risk. On a swarm, members always restart.
-  const mayHaveReloaded = !hosts && security?.users.some(({ caGenerations }) => caGenerations !== undefined);
-  if (isRotated || mayHaveReloaded) return SECURE_V2_SCHEMA;
-  if (hasAlias(settings)) return ALIAS_SCHEMA;
-  if (security) return SECURE_SCHEMA;
-  return membership ? RESIZED_SCHEMA : SCHEMA;
-}
+const isAtLeast = (labels: Labels, schema: string): boolean => Number(labels[LABEL.schema]) >= Number(schema);
 
-const mayHaveHostFiles = (labels: Labels): boolean =>
-  [HOST_FILES_SCHEMA, PRIVATE_VALUES_SCHEMA].includes(labels[LABEL.schema] ?? '');
+const mayHaveHostFiles = (labels: Labels): boolean => isAtLeast(labels, EARLIER_SCHEMA.hostFiles);
 
-const mayHaveAlias = (labels: Labels): boolean =>
-  mayHaveHostFiles(labels) || [ALIAS_SCHEMA, SECURE_V2_SCHEMA].includes(labels[LABEL.schema] ?? '');
+const mayHaveAlias = (labels: Labels): boolean => isAtLeast(labels, EARLIER_SCHEMA.alias);
 
 const hasSecurity = (labels: Labels): boolean =>
-  labels[LABEL.schema] === SECURE_SCHEMA || (mayHaveAlias(labels) && LABEL.tls in labels);
+  labels[LABEL.schema] === EARLIER_SCHEMA.secure || (mayHaveAlias(labels) && LABEL.tls in labels);
 
 function readSettings(labels: Labels): Settings {
   const settings = { ...DEFAULT_SETTINGS, ...(JSON.parse(labels[LABEL.settings] ?? '') as Settings) };
@@ -117,7 +92,7 @@ function ensembleLabels(record: EnsembleRecord): Labels {
 /** Returns the labels of the ensemble's own network. */
 export function networkLabels(record: EnsembleRecord): Labels {
   return {
-    [LABEL.schema]: schemaOf(record),
+    [LABEL.schema]: SCHEMA,
     [LABEL.cluster]: record.cluster,
     [LABEL.ensemble]: record.ensemble,
     ...(record.owner && { [LABEL.run]: record.owner }),
@@ -156,15 +131,7 @@ export function latestRecord(labels: readonly Labels[]): EnsembleRecord | undefi
   return records.toSorted((a, b) => b.revision - a.revision || countValues(b) - countValues(a))[0];
 }
 
-const KNOWN_SCHEMAS: readonly string[] = [
-  SCHEMA,
-  RESIZED_SCHEMA,
-  SECURE_SCHEMA,
-  ALIAS_SCHEMA,
-  SECURE_V2_SCHEMA,
-  HOST_FILES_SCHEMA,
-  PRIVATE_VALUES_SCHEMA,
-];
+const KNOWN_SCHEMAS: readonly string[] = [...Object.values(EARLIER_SCHEMA), SCHEMA];
 
 /** Returns whether this version of zkd can read labels of this format version. */
 export const isKnownSchema = (labels: Labels): boolean =>
@@ -176,13 +143,9 @@ export const isKnownSchema = (labels: Labels): boolean =>
 export function checkSchema(labels: Labels): void {
   const schema = labels[LABEL.schema];
   if (isKnownSchema(labels)) return;
-  const message = `Ensemble "${labels[LABEL.cluster]}" has Docker labels in format ${schema ?? 'unknown'}, which this version of zkd cannot read (its latest format is ${PRIVATE_VALUES_SCHEMA})`;
-  const details = { schema: schema ?? null, known: PRIVATE_VALUES_SCHEMA };
-  const newer = newerFormatError(
-    `${message}. The ensemble`,
-    { version: schema, known: PRIVATE_VALUES_SCHEMA },
-    details,
-  );
+  const message = `Ensemble "${labels[LABEL.cluster]}" has Docker labels in format ${schema ?? 'unknown'}, which this version of zkd cannot read (its latest format is ${SCHEMA})`;
+  const details = { schema: schema ?? null, known: SCHEMA };
+  const newer = newerFormatError(`${message}. The ensemble`, { version: schema, known: SCHEMA }, details);
   throw (
     newer ??
     new ZkdError('refused', message, { suggestions: ['Use the version of zkd that created the ensemble'], details })

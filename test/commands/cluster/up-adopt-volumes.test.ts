@@ -218,7 +218,7 @@ describe('cluster up --adopt-volumes', () => {
   it('rejects the record of a newer zkd', async () => {
     const files = await filesOfEnsemble(1);
     const path = '/volumes/zkd-zk-1-data/zkd-record';
-    files.set(path, Buffer.from(String(files.get(path)).replace('"zkd.schema":"1"', '"zkd.schema":"99"')));
+    files.set(path, Buffer.from(String(files.get(path)).replace('"zkd.schema":"8"', '"zkd.schema":"99"')));
     await expectRejected(await createNewMachine(files), { exitCode: 12, details: { schema: '99' } });
   });
 

@@ -227,7 +227,7 @@ describe('an ensemble of three', () => {
       expect(published).toEqual([[`${port}/tcp`, [{ HostIp: '127.0.0.1', HostPort: port }]]]);
       expect(Object.keys(facts.NetworkSettings.Networks)).toEqual([`zkd-${name}`]);
       expect(facts.Config.Labels).toMatchObject({
-        'zkd.schema': '1',
+        'zkd.schema': '8',
         'zkd.cluster': name,
         'zkd.member': String(id),
         'zkd.role': 'participant',

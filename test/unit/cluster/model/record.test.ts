@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   checkSchema,
+  latestRecord,
   memberLabels,
   networkLabels,
   readRecord,
@@ -39,15 +40,15 @@ describe('the record of an ensemble', () => {
       'zkd.schema',
       'zkd.settings',
     ]);
-    expect(networkLabels(RECORD)).toEqual({ 'zkd.schema': '1', 'zkd.cluster': 'zk', 'zkd.ensemble': 'c0ffee' });
+    expect(networkLabels(RECORD)).toEqual({ 'zkd.schema': '8', 'zkd.cluster': 'zk', 'zkd.ensemble': 'c0ffee' });
   });
 
-  it('has its own format with --volume, and takes no host paths from another format', () => {
+  it('takes host paths only from schema 7 on', () => {
     const record = sampleRecord({ alias: ['zookeeper'], volume: [{ hostPath: '/etc/jaas', target: '/conf/jaas' }] });
     const labels = settingsVolumeLabels(record);
-    expect(labels['zkd.schema']).toBe('7');
     expect(labels['zkd.settings']).toContain('"volume":[{"hostPath":"/etc/jaas","target":"/conf/jaas"}]');
     expect(readRecord(labels)).toEqual(record);
+    expect(readRecord({ ...labels, 'zkd.schema': '7' })).toEqual(record);
     // An older zkd writes such labels when it restores a backup of that ensemble.
     expect(readRecord({ ...labels, 'zkd.schema': '5' })?.settings.volume).toEqual([]);
   });
@@ -99,7 +100,20 @@ describe('the format version of labels', () => {
     expect(failure.message).toContain('"zk"');
   });
 
-  it.each(['1', '2'])('is accepted if it is known: %s', (schema) => {
+  it.each([
+    ['1', '8'],
+    ['8', '1'],
+  ])('does not order records: revision 2 with schema %s follows revision 1 with schema %s', (later, earlier) => {
+    const changed = { ...sampleRecord({ size: 5 }), revision: 2 };
+    const labels = [
+      { ...settingsVolumeLabels(RECORD), 'zkd.schema': earlier },
+      { ...settingsVolumeLabels(changed), 'zkd.schema': later },
+    ];
+    expect(latestRecord(labels)).toEqual(changed);
+    expect(latestRecord(labels.toReversed())).toEqual(changed);
+  });
+
+  it.each(['1', '2', '4', '5', '6', '7', '8'])('is accepted if it is known: %s', (schema) => {
     expect(() => checkSchema({ 'zkd.schema': schema })).not.toThrow();
   });
 });
@@ -116,10 +130,11 @@ describe('the format of a secure ensemble', () => {
     ['6', 'with a new user on one engine', { security: withNewUser }],
     ['6', 'during a rotation', { security: { ...secure, keys: { generation: 2, trusted: 1 } } }],
     ['6', 'with an alias, too', { security: withNewUser, settings: { ...RECORD.settings, alias: ['zookeeper'] } }],
-  ] as const)('is %s %s', (schema, _case, fields) => {
+  ] as const)('is 8, and is also read as %s, %s', (schema, _case, fields) => {
     const record = { ...RECORD, ...fields };
     const labels = settingsVolumeLabels(record);
-    expect(labels['zkd.schema']).toBe(schema);
+    expect(labels['zkd.schema']).toBe('8');
+    expect(readRecord({ ...labels, 'zkd.schema': schema })).toEqual(record);
     expect(readRecord(labels)).toEqual(record);
   });
 });

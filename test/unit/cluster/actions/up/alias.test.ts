@@ -77,11 +77,6 @@ describe('an ensemble with an alias', () => {
     expect(await statusOf(world)).toMatchObject({ healthy: true, cluster: { connect: ON_ONE_PORT } });
   });
 
-  it('has a format version that earlier releases reject', async () => {
-    const world = await worldWith(ALIAS);
-    expect((await world.engine.findContainer('zkd-zk-1'))?.labels['zkd.schema']).toBe('5');
-  });
-
   it('is not assumed if an earlier release has only copied the setting from a backup', async () => {
     const world = await worldWith(ALIAS);
     const labels = { ...(await world.engine.findContainer('zkd-zk-1'))?.labels, 'zkd.schema': '1' };

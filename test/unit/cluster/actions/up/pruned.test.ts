@@ -7,7 +7,7 @@ import { saveRecord } from '../../../../../src/cluster/apply/save-record.js';
 import { removeVolumes as removeEnsembleVolumes } from '../../../../../src/cluster/apply/remove-volumes.js';
 import { TLS_FILE } from '../../../../../src/cluster/model/names.js';
 import { RECORD_FILE } from '../../../../../src/cluster/model/record-file.js';
-import type { EnsembleRecord } from '../../../../../src/cluster/model/record.js';
+import { settingsVolumeLabels, type EnsembleRecord } from '../../../../../src/cluster/model/record.js';
 import { observe } from '../../../../../src/cluster/observe/observe.js';
 import { withVolumeAccess } from '../../../../../src/cluster/observe/files/volume-access.js';
 import { useFakeHostPorts } from '../../../../fakes/fake-host-ports.js';
@@ -62,6 +62,18 @@ async function saveUsers(world: World, names: readonly string[]): Promise<void> 
   const security = { step: 'only', goal: 'only', engineNames: [], users } as const;
   await saveRecord(world.engine, { ...record, security, revision: record.revision + 1 });
 }
+
+describe('a revision that an earlier release has saved with a lower schema', () => {
+  it('can be saved again, but not with other settings', async () => {
+    const world = await worldAfter({ size: 1 });
+    const record = { ...(await recordOf(world)), revision: 2 };
+    await world.engine.createVolume('zkd-zk-settings-2', { ...settingsVolumeLabels(record), 'zkd.schema': '1' });
+    await saveRecord(world.engine, record);
+    const other = { ...record, settings: { ...record.settings, heapBytes } };
+    expect(await failureOf(saveRecord(world.engine, other))).toMatchObject({ code: 'conflict' });
+    expect(await recordOf(world)).toEqual(record);
+  });
+});
 
 describe('an ensemble whose settings volume and containers were pruned', () => {
   it.each<[string, UpRequest['explicitSettings']]>([
