@@ -237,7 +237,7 @@ Try:   zkd cluster logs zk --member 2
 
   it('in "cluster exec" without --member points to the member', async () => {
     const result = await run('cluster exec zkd-zk-1 -- ls', world);
-    expect(result.exitCode).toBe(2);
+    expect(result.exitCode).toBe(3);
     expect(suggestionsOf(result)).toEqual(['zkd cluster exec zk --member 1 -- COMMAND']);
   });
 

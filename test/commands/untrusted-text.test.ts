@@ -140,7 +140,7 @@ async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise
   const touch = (path: string) => () => znodes.put(path, { data: `again ${text}` });
   return {
     completion: { argv: ['bash'] },
-    'completion:candidates': { argv: ['--', 'cluster', 'up', ''] },
+    'completion:candidates': { argv: ['--shell=zsh', '--', 'cluster', 'up', ''] },
     help: { argv: ['cluster', 'up'] },
     doctor: { argv: ['--deep'] },
     'remote:add': { argv: ['far', '--connect', 'zk:2181', '--replace', '--auth-file', credentials] },

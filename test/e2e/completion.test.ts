@@ -172,7 +172,9 @@ describe('an engine that accepts a connection and never responds', () => {
   it('does not block completion, which exits with the known candidates', async () => {
     const began = performance.now();
     const env = { DOCKER_HOST: `unix://${join(folder, 'silent.sock')}` };
-    const result = resultOf(await startZkd(['completion', 'candidates', '--', 'cluster', 'status', ''], { env }));
+    const result = resultOf(
+      await startZkd(['completion', 'candidates', '--shell=zsh', '--', 'cluster', 'status', ''], { env }),
+    );
     expect(result).toEqual({ exitCode: 0, stdout: 'words', stderr: '' });
     expect(performance.now() - began).toBeLessThan(5000);
   });

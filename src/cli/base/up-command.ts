@@ -2,7 +2,6 @@
 import { DEFAULT_CLUSTER, listUsers, type UpContext, type UpRequest, type UpResult } from '../../cluster/index.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { upFlags } from '../flags/cluster/up.js';
 import { clusterArgumentWith } from '../flags/target/cluster.js';
 import { withFlagsToAdd } from '../hints/flags-to-add.js';
 import { isRedirectedForCommand } from '../input/redirected-input.js';
@@ -16,7 +15,6 @@ const renderPlan = (name: string, steps: readonly string[]): string[] =>
 
 export abstract class UpCommand extends ClusterCommand<UpResult> {
   static override args = clusterArgumentWith(`[default: ZKD_CLUSTER, or ${DEFAULT_CLUSTER}]`);
-  static override flags = upFlags;
 
   protected async buildRequest(input: UpInput): Promise<UpRequest> {
     const { invocation, output, targets } = this;

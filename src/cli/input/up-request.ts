@@ -18,7 +18,8 @@ import type { Invocation } from './invocation.js';
 export interface UpInput {
   readonly mode: UpRequest['mode'];
   readonly args: { readonly name?: string };
-  readonly flags: InferredFlags<typeof upFlags> & {
+  readonly flags: Omit<InferredFlags<typeof upFlags>, 'replace-host'> & {
+    readonly 'replace-host'?: UpRequest['replaceHost'];
     readonly cluster?: string;
     readonly 'allow-downgrade'?: boolean;
     readonly 'from-member'?: NamedSource;
@@ -37,7 +38,7 @@ interface InputContext {
 /** Returns the request, and makes its ensemble the command's target. */
 export async function readUpRequest(input: UpInput, context: InputContext): Promise<UpRequest> {
   const { mode, flags, temporaryName } = input;
-  for (const flag of ['replace-host', 'rebuild', 'rotate-keys'] as const)
+  for (const flag of ['rebuild', 'rotate-keys'] as const)
     if (mode === 'run' && flags[flag])
       throw new ZkdError('usage', `--${flag} requires an existing ensemble: use it with "cluster up"`);
   const file = flags.file === undefined ? { settings: {} } : await readSpecFile(flags.file);

@@ -32,16 +32,10 @@ export async function findExecTarget(engine: Engine, name: string, member: numbe
   return createTarget(engine, observed, requireRunningMember(observed, member ?? requireSingleMember(observed)));
 }
 
-/**
- * Returns the id of the only member. Throws `usage` if there is not exactly one member, because released versions of
- * zkd use that code for a missing --member.
- */
+/** Returns the id of the only member. Throws `usage` if there is not exactly one member. */
 function requireSingleMember(observed: ObservedEnsemble): number {
   const { name } = observed;
-  if (!observed.record) {
-    const { message, suggestions, details } = noSuchEnsemble(name);
-    throw new ZkdError('usage', message, { suggestions, details });
-  }
+  if (!observed.record) throw noSuchEnsemble(name);
   const [first, ...others] = membersOf(observed);
   if (first && others.length === 0) return first.id;
   throw new ZkdError('usage', 'No member was specified: use --member ID', {

@@ -1,5 +1,6 @@
 import { string } from '@oclif/core/flags';
 import { UpCommand } from '../../cli/base/up-command.js';
+import { upFlags } from '../../cli/flags/cluster/up.js';
 import { clusterArgumentWith } from '../../cli/flags/target/cluster.js';
 import { engineChoice } from '../../cli/flags/target/engine.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
@@ -31,9 +32,9 @@ function withCommonFirst<Flags extends Readonly<Record<string, object>>>(flags: 
   return { ...common, secure, 'client-port': clientPort, ...advanced(others) } as unknown as Flags;
 }
 
-const replaceHost = { ...UpCommand.flags['replace-host'], hidden: true };
+const { 'replace-host': _replaceHost, ...creationFlags } = upFlags;
 const keepOnFailure = {
-  ...UpCommand.flags['keep-on-failure'],
+  ...upFlags['keep-on-failure'],
   summary: 'Keep the ensemble if it does not become ready, if the COMMAND fails, or if zkd is killed.',
 };
 
@@ -57,8 +58,7 @@ Without a COMMAND, it works like "cluster up", but fails if the ensemble or its 
   ];
   static override args = clusterArgumentWith('[default: a unique name with a COMMAND, else as for "cluster up"]');
   static override flags = withCommonFirst({
-    ...UpCommand.flags,
-    'replace-host': replaceHost,
+    ...creationFlags,
     'keep-on-failure': keepOnFailure,
     logs: string({
       env: 'ZKD_LOGS',

@@ -1,5 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { UpCommand } from '../../cli/base/up-command.js';
+import { upFlags } from '../../cli/flags/cluster/up.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { fromMemberFlag } from '../../cli/flags/cluster/member.js';
 import { upSettingFlags } from '../../cli/flags/cluster/settings.js';
@@ -37,7 +38,7 @@ Defaults apply only to a new ensemble. In an existing one, a setting that you om
   // The parser of oclif does not see inherited arguments.
   static override args = UpCommand.args;
   static override flags = {
-    ...UpCommand.flags,
+    ...upFlags,
     ...upSettingFlags(),
     ...advanced({
       'adopt-volumes': boolean({

@@ -20,7 +20,6 @@ interface CandidatesResult {
 
 interface CandidateFlags extends EngineFlagValues {
   readonly cluster?: string;
-  readonly shell?: string;
 }
 
 /**
@@ -43,13 +42,14 @@ export default class CompletionCandidates extends ZkdCommand<CandidatesResult> {
   static override description = `The words typed after zkd follow "--". The last one is the word at the cursor as far as it is typed, and may be empty. With --shell bash, one more word follows: the end of that word, which bash will replace.
 Prints "words", "znodes", "files" or "folders", then one candidate per line: the word, a tab, its description. A missing engine or ZooKeeper is not an error.`;
   static override examples = [
-    { description: 'Commands', command: '<%= config.bin %> completion candidates -- cluster s' },
-    { description: 'Flags', command: '<%= config.bin %> completion candidates -- cluster up --s' },
+    { description: 'Commands', command: '<%= config.bin %> completion candidates --shell zsh -- cluster s' },
+    { description: 'Flags', command: '<%= config.bin %> completion candidates --shell zsh -- cluster up --s' },
   ];
   static override flags = {
     shell: string({
       options: ['bash', 'zsh'],
-      summary: 'The shell that has passed the words with their quotes. Only with this flag are znodes completed.',
+      required: true,
+      summary: 'The shell that has passed the words with their quotes.',
     }),
     ...clusterFlag,
     ...engineFlags,
@@ -59,7 +59,7 @@ Prints "words", "znodes", "files" or "folders", then one candidate per line: the
     const { flags } = await this.parse(CompletionCandidates);
     const { child = [] } = this.invocation;
     const typedWords = flags.shell === 'bash' ? child.slice(0, -1) : child;
-    const words = flags.shell === undefined ? typedWords : this.#unquote(typedWords);
+    const words = this.#unquote(typedWords);
     const expected = expectationAt(await readSurface(this.config, words.slice(0, -1)), words);
     const { prefix, partial } = expected;
     const complete = completionModeOf(expected);
@@ -94,8 +94,6 @@ Prints "words", "znodes", "files" or "folders", then one candidate per line: the
         return [];
       case 'znode':
       case 'other-znode': {
-        // The scripts of earlier releases have no --shell, and would insert a path without quoting it.
-        if (flags.shell === undefined) return [];
         const { lookUpPaths } = await import('../../cli/completion/path-lookup.js');
         const request = { ...expected, partial: expected.partial || '/', isOtherSide: expected.type === 'other-znode' };
         return (await lookUpPaths(request, this.config)).map((value) => ({ value, description: '' }));

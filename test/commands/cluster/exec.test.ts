@@ -58,9 +58,9 @@ describe('cluster exec without --member', () => {
     expect(stderr).toContain('No member was specified');
   });
 
-  it('exits with 2 if the ensemble does not exist', async () => {
+  it('exits with 3 if the ensemble does not exist', async () => {
     const { exitCode, stderr } = await runCommand('cluster:exec', ['other', '--', 'ls'], world);
-    expect(exitCode).toBe(2);
+    expect(exitCode).toBe(3);
     expect(stderr).toContain('Ensemble "other" does not exist');
   });
 });

@@ -36,6 +36,11 @@ describe('cluster run', () => {
     expect(flags['client-port']?.summary).toContain('[default: auto with a COMMAND, ');
   });
 
+  it('does not know --replace-host', async () => {
+    expect(flagsOf(await loadCommand('cluster:run'))).not.toHaveProperty('replace-host');
+    expect((await runCommand('cluster:run', ['--replace-host', 'a=b'], world)).exitCode).toBe(2);
+  });
+
   it('exits with 4 if an ensemble of that name exists, or only its volumes', async () => {
     await world.up({ explicitSettings: { size: 1 } });
     expect(await runCommand('cluster:run', [], world)).toMatchObject({ exitCode: 4, stdout: '' });

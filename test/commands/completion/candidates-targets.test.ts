@@ -83,9 +83,10 @@ describe('the path of a znode', () => {
     expect((await complete('znode get /')).offered).toEqual([]);
   });
 
-  it('is not offered to the script of an earlier release, which would not quote it', async () => {
+  it('is not offered without --shell, which decides how it is quoted', async () => {
     expect(await world.run('completion:candidates', '-- znode get /')).toMatchObject({
-      stdout: 'znodes\n',
+      exitCode: 2,
+      stdout: '',
       sessions: [],
     });
   });

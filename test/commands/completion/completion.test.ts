@@ -17,7 +17,7 @@ beforeEach(async () => {
 
 const NOBODY = new Error('nobody may open the engine');
 const complete = (words: readonly string[], on: RunWorld | Error = world, options: RunOptions = {}) =>
-  runCommand('completion:candidates', ['--', ...words], on, options);
+  runCommand('completion:candidates', ['--shell=zsh', '--', ...words], on, options);
 /** Returns the candidates, which follow the first line `words`. */
 const offered = async (...args: Parameters<typeof complete>): Promise<string[]> => {
   const { stdout, stderr, exitCode } = await complete(...args);
@@ -86,7 +86,7 @@ describe('names of ensembles', () => {
   });
 
   it('are one document with --json', async () => {
-    const { document } = await runJson('completion:candidates', ['--', 'cluster', 'status', 'z'], world);
+    const { document } = await runJson('completion:candidates', ['--shell=zsh', '--', 'cluster', 'status', 'z'], world);
     expect(document).toEqual({ complete: 'words', candidates: [{ value: 'zk', description: 'running, size 3' }] });
   });
 });
