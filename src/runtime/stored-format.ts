@@ -1,8 +1,7 @@
 /**
- * Versions of stored formats. What zkd stores on engines and in ZooKeeper outlives the zkd version that wrote it, and
- * several versions may use it at the same time. Each format has a version number, which is raised when older versions
- * of zkd would misread the new format. Data without a number is version 1. docs/development/stored-formats.md lists
- * the formats.
+ * Versions of stored formats. What zkd stores on engines and in ZooKeeper outlives the zkd version that wrote it.
+ * Each format has a version number, which is raised when the format changes. Data without a number is version 1.
+ * docs/development/stored-formats.md lists the formats.
  */
 import { ZkdError } from '../errors.js';
 

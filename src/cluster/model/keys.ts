@@ -33,7 +33,7 @@ export const keysSecretName = ({ cluster, ensemble }: EnsembleRecord, generation
 
 export const formatIdentity = ({ key, certificate }: Identity): string => `${key}${certificate}`;
 
-/** Formats the keys file. The first generation uses the format that earlier releases can read. */
+/** Formats the keys file. The first generation is stored as PEM, and later ones as JSON. */
 export function formatKeys({ generation, authority, client, former }: Keys): string {
   if (generation === FIRST_GENERATION) return [authority, client].map(formatIdentity).join('');
   return `${JSON.stringify({ generation, authority, client, former })}\n`;

@@ -44,7 +44,7 @@ Without PATH, it searches the whole tree and shows all elections.`;
     ...adminFlag,
   };
 
-  /** Treats `--output json` as `--json`, also for errors, because it was released as an alias of that flag. */
+  /** Treats `--output json` as `--json`, also for errors. */
   override jsonEnabled(): boolean {
     return super.jsonEnabled() || this.invocation.explicitValueOf('output') === 'json';
   }

@@ -8,7 +8,7 @@ import {
 } from '../../servers/member-lists/index.js';
 import type { Survey } from './survey.js';
 
-/** These are only warnings, because the scripts of earlier releases repeat these checks, and must still finish. */
+/** These are only warnings, because the script repeats these checks, and must still finish. */
 export async function findWrongMemberLines({ servers }: Survey): Promise<string[]> {
   const lists = servers.flatMap(({ address, access, runtime, copy }) => {
     const hosts = [address.host, address.name ?? [], runtime?.container?.hostNames ?? []].flat();
