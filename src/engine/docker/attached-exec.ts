@@ -26,7 +26,7 @@ const MAX_START_ERROR_BYTES = 4096;
 const COMMAND_NOT_FOUND = /executable file not found|no such file or directory/i;
 
 /** The variable that identifies a command. */
-const EXEC_ID_VARIABLE = 'ZKD_EXEC';
+const EXEC_ID_VARIABLE = 'ZKD_EXEC_ID';
 
 /**
  * The retry settings for a resize. A command's terminal cannot be resized until the command has started, and the engine
