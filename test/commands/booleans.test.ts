@@ -40,7 +40,7 @@ describe.each(['1', 'true', 'Yes', 'ON'])('%s', (word) => {
 it.each(['0', 'false', 'No', 'OFF'])(
   '%s enables neither --dry-run nor --quiet, and disables a flag that is on by default',
   async (word) => {
-    const env = { ZKD_DRY_RUN: word, ZKD_QUIET: word, ZKD_WAIT: word };
+    const env = { ZKD_DRY_RUN: word, ZKD_QUIET: word, ZKD_CLUSTER_WAIT: word };
     const { exitCode, stderr } = await runCommand('cluster:up', ['--size', '1'], world, { env });
     expect(exitCode).toBe(0);
     expect(stderr).toContain('next: ');

@@ -279,12 +279,66 @@ describe.each(Object.entries(WITH_DRY_RUN))('%s', (id, { line, rejected, asks, f
 });
 
 describe.each(Object.entries(WITHOUT_DRY_RUN))('%s', (id, rejected) => {
-  it('warns that ZKD_DRY_RUN has no effect', async () => {
-    const { stderr } = await (await worldFor(id)).run(id, rejected, { env: { ZKD_DRY_RUN: '1' } });
-    expect(stderr).toContain('Warning: ZKD_DRY_RUN has no effect');
+  it('changes nothing if it rejects its input', () => expectRejection(id, rejected));
+});
+
+describe('with ZKD_DRY_RUN, a command without a dry run', () => {
+  const env = { ZKD_DRY_RUN: '1' };
+  const REJECTED_LINES = [
+    ['cluster:fault', 'kill 1'],
+    ['cluster:heal', ''],
+    ['cluster:restart', ''],
+    ['cluster:shell', ''],
+    ['cluster:start', ''],
+    ['cluster:stop', ''],
+    ['leader:run', '/leaders/new --once --container zkd-zk-1'],
+    ['lock:hold', '/locks/new'],
+    ['znode:create', '/new'],
+  ] as const;
+  const PROGRAM_LINES = [
+    ['cluster:exec', '--member 1 -- true'],
+    ['containers:exec', 'web -- true'],
+    ['leader:run', '/leaders/new --once -- true'],
+    ['lock:run', '/locks/new -- true'],
+  ] as const;
+
+  it('is listed here', () => {
+    const listed = new Set([...REJECTED_LINES, ...PROGRAM_LINES].map(([id]) => id));
+    expect([...listed].sort()).toEqual(Object.keys(WITHOUT_DRY_RUN).sort());
   });
 
-  it('changes nothing if it rejects its input', () => expectRejection(id, rejected));
+  it.each(REJECTED_LINES)('exits with 2 before any change: %s %s', async (id, line) => {
+    const { exitCode, stderr, mutations } = await (await worldFor(id)).run(id, line, { env });
+    expect({ exitCode, mutations }).toEqual({ exitCode: 2, mutations: [] });
+    expect(stderr).toContain('has no dry run');
+  });
+
+  it.each(PROGRAM_LINES)("still runs the user's program: %s %s", async (id, line) => {
+    const world = await worldFor(id);
+    await withService(world);
+    const { exitCode, stderr, mutations } = await world.run(id, line, { env });
+    expect(exitCode, stderr).toBe(0);
+    expect(mutations).not.toEqual([]);
+  });
+
+  it('exits with 2 as a line of znode shell', async () => {
+    const world = await createChangeWorld();
+    const result = await world.run('znode:shell', '', { env, input: 'create /new\n' });
+    expect(result).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('has no dry run') as string,
+      mutations: [],
+    });
+  });
+
+  it.each([
+    ['false', 0],
+    ['', 0],
+    ['ture', 2],
+  ])('takes the value "%s" as a reason to exit with %i', async (ZKD_DRY_RUN, exitCode) => {
+    const world = await createChangeWorld();
+    expect(await world.run('znode:create', '/new', { env: { ZKD_DRY_RUN } })).toMatchObject({ exitCode });
+  });
 });
 
 async function expectRejection(id: string, line: string): Promise<void> {

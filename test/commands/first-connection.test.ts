@@ -73,11 +73,15 @@ describe('during an outage at its start', () => {
     expect(performance.now() - startedAt).toBeLessThan(35_000);
   });
 
+  it('lock run also retries with ZKD_LOCK_WAIT', async () => {
+    failConnections(errorWith('no-quorum'));
+    expect(await runLock([], { env: { ZKD_LOCK_WAIT: '5m' } })).toMatchObject({ exitCode: 0 });
+  });
+
   it.each<[string[], Record<string, string>]>([
     [[], {}],
     [['--no-wait'], {}],
-    [['--wait', 'yes'], {}],
-    [[], { ZKD_WAIT: '5m' }],
+    [['--wait', '0'], {}],
     [['--wait', '5m', '--timeout', '10s'], {}],
     [['--wait', '5m'], { ZKD_TIMEOUT: '10s' }],
   ])('lock run does not retry with %j and %j', async (argv, env) => {

@@ -45,7 +45,7 @@ describe.each([
   { line: `${RUN} --replicas 2`, flag: '--timeout', variable: 'ZKD_TIMEOUT', startsContainer: true },
   { line: 'containers:rollout web --env A=1', flag: '--timeout', variable: 'ZKD_TIMEOUT', startsContainer: true },
   { line: 'containers:undrain web-1', flag: '--timeout', variable: 'ZKD_TIMEOUT', startsContainer: false },
-  { line: `${SYNC} --restart`, flag: '--health-timeout', variable: 'ZKD_HEALTH_TIMEOUT', startsContainer: true },
+  { line: `${SYNC} --restart`, flag: '--health-timeout', variable: 'ZKD_CONFIG_HEALTH_TIMEOUT', startsContainer: true },
 ])('$line with a slow health check', ({ line, flag, variable, startsContainer }) => {
   beforeEach(async () => {
     reportAfter(0, 'healthy');

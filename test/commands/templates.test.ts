@@ -121,8 +121,8 @@ describe('a template', () => {
     expect(result).toMatchObject({ exitCode: 0, stdout: '80\n81\n' });
   });
 
-  it('overrides ZKD_FORMAT, so that cluster env writes no file', async () => {
-    const env = { ZKD_FORMAT: 'github', GITHUB_ENV: 'github.env' };
+  it('overrides ZKD_CLUSTER_FORMAT, so that cluster env writes no file', async () => {
+    const env = { ZKD_CLUSTER_FORMAT: 'github', GITHUB_ENV: 'github.env' };
     expect((await world.run('cluster:env', '--format {{.ZKD_CLUSTER}}', { env })).stdout).toBe('zk\n');
     await expect(readFile('github.env')).rejects.toThrow('ENOENT');
   });

@@ -307,7 +307,7 @@ it('every command escapes the text that others have written', { timeout: 60_000 
       const steps = changes ? stepByStep(...changes, () => send('SIGINT')) : {};
       const { stdout, stderr, exitCode } = await world.run(id, argv, {
         tty: true,
-        env: { ZKD_YES: '1', EDITOR: 'true', XDG_CONFIG_HOME: folder, ...env },
+        env: { EDITOR: 'true', XDG_CONFIG_HOME: folder, ...env },
         ...steps,
         ...(script !== undefined && { tty: false, input: script }),
       });

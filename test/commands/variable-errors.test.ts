@@ -45,8 +45,7 @@ it.each(commands)('%s names each variable whose value it rejects', async (id, co
 
 describe('an error', () => {
   it.each([
-    ['znode:set', '/app x', { ZKD_VERSION: 'latest' }, /^Error: .*"latest".* \(--version is set by ZKD_VERSION\)$/m],
-    ['znode:rm', '/app --version 0', { ZKD_RECURSIVE: '1' }, /^Error: .* \(--recursive is set by ZKD_RECURSIVE\)$/m],
+    ['znode:tree', '/', { ZKD_DEPTH: 'all' }, /^Error: .*"all".* \(--depth is set by ZKD_DEPTH\)$/m],
     ['znode:ls', '/', { ZKD_CLUSTER: 'Zk!' }, /^Error: .*"Zk!".* \(--cluster is set by ZKD_CLUSTER\)$/m],
     ['znode:ls', '/', { ZKD_AUTH_FILE: 'template' }, /^Error: .*line 1.* \(--auth-file is set by ZKD_AUTH_FILE\)$/m],
     ['znode:ls', '/ --super-user', { ZKD_CONNECT: 'other:2181' }, /^Error: .*--connect is set by ZKD_CONNECT\)$/m],
@@ -67,8 +66,8 @@ describe('an error', () => {
 
   it('names no variable that a flag has overridden', async () => {
     const { run } = await createChangeWorld();
-    const { stderr } = await run('znode:set', '/app x --version latest', { env: { ZKD_VERSION: 'latest' } });
-    expect(stderr).toMatch(/^Error: Version/);
+    const { stderr } = await run('znode:tree', '/ --depth all', { env: { ZKD_DEPTH: 'all' } });
+    expect(stderr).toMatch(/^Error: Depth/);
     expect(stderr).not.toContain('ZKD_');
   });
 });
@@ -81,16 +80,11 @@ describe('ZKD_VERSION', () => {
     ['znode:acl:set', '/app world:anyone:r --yes'],
     ['config:set', 'shop/url new'],
     ['config:rm', 'shop/url'],
-  ])('is ignored by %s %s if it is the release of a tool', async (id, line) => {
+  ])('is ignored by %s %s', async (id, line) => {
     const { run } = await createChangeWorld();
-    const { exitCode, stderr, mutations } = await run(id, line, { env: { ZKD_VERSION: '0.3.0' } });
+    const { exitCode, stderr, mutations } = await run(id, line, { env: { ZKD_VERSION: '7' } });
     expect(exitCode, stderr).toBe(0);
     expect(mutations).not.toEqual([]);
     expect(stderr).not.toContain('ZKD_VERSION');
-  });
-
-  it('still protects a znode if it is a number', async () => {
-    const { run } = await createChangeWorld();
-    expect(await run('znode:set', '/app/config green', { env: { ZKD_VERSION: '7' } })).toMatchObject({ exitCode: 4 });
   });
 });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { flagsOf, loadCommand } from '../support/commands.js';
+import { createChangeWorld } from '../support/worlds/change-world.js';
 import { createWorld, type World } from '../support/worlds/ensemble-world.js';
 import { runCommand, runJson } from '../support/run-command.js';
 
@@ -38,7 +39,7 @@ describe('a setting', () => {
     });
   });
 
-  it('can be set by its variable alone, if it was released with one', async () => {
+  it('can be set by its variable alone', async () => {
     await world.engine.createNetwork({ name: 'shared' });
     world.engine.addImage('other:1', { env: { ZOO_CONF_DIR: '/conf' } });
     const env = {
@@ -48,19 +49,18 @@ describe('a setting', () => {
       ZKD_CLIENT_PORT: '12181',
       ZKD_BIND: '0.0.0.0',
       ZKD_NETWORK: 'shared',
-      ZKD_ALIAS: 'ignored',
       ZKD_HEAP: '128m',
-      ZKD_MEMORY: '400m',
-      ZKD_CPUS: '0.5',
+      ZKD_CLUSTER_MEMORY: '400m',
+      ZKD_CLUSTER_CPUS: '0.5',
       ZKD_TICK_TIME: '500ms',
       ZKD_SET: 'snapCount=1000\nmaxSessionTimeout=60000',
       ZKD_JAVA_OPTIONS: '-Xss1m -Da=b',
-      ZKD_RESTART: 'no',
+      ZKD_CLUSTER_RESTART: 'no',
       ZKD_GROWABLE: 'true',
-      ZKD_EPHEMERAL: '1',
+      ZKD_CLUSTER_EPHEMERAL: '1',
       ZKD_SECURE: 'yes',
       ZKD_TLS_NAME: 'zk.example.com',
-      ZKD_WAIT: 'false',
+      ZKD_CLUSTER_WAIT: 'false',
       ZKD_QUIET: 'true',
       ZKD_CLUSTER: 'varied',
     };
@@ -94,10 +94,11 @@ describe('a setting', () => {
     });
   });
 
-  it('ignores a variable whose value is for another topic', async () => {
-    const env = { ZKD_WAIT: '30s', ZKD_MODE: 'read', ZKD_IMAGE: 'haproxy:2.6' };
-    expect(await runCommand('cluster:up', ['--size', '1'], world, { env })).toMatchObject({ exitCode: 0 });
-    expect(await runCommand('cluster:up', [], world, { env: { ZKD_WAIT: 'soon' } })).toMatchObject({ exitCode: 2 });
+  it('takes the image from ZKD_CLUSTER_IMAGE before ZKD_IMAGE', async () => {
+    world.engine.addImage('other:1', { env: { ZOO_CONF_DIR: '/conf' } });
+    const env = { ZKD_IMAGE: 'zookeeper:3.9', ZKD_CLUSTER_IMAGE: 'other:1' };
+    await runCommand('cluster:up', ['--size', '1'], world, { env });
+    expect(settingsOf('zkd-zk-1')).toMatchObject({ image: 'other:1' });
   });
 
   it('may come from a file with Windows line endings', async () => {
@@ -134,7 +135,7 @@ describe('a setting', () => {
   });
 
   it('is switched off again by its negation', async () => {
-    await runCommand('cluster:up', ['--size', '1', '--no-ephemeral'], world, { env: { ZKD_EPHEMERAL: '1' } });
+    await runCommand('cluster:up', ['--size', '1', '--no-ephemeral'], world, { env: { ZKD_CLUSTER_EPHEMERAL: '1' } });
     expect(settingsOf('zkd-zk-1')).toMatchObject({ ephemeral: false });
   });
 
@@ -185,14 +186,21 @@ describe('the engine', () => {
   });
 });
 
-it('has no variable for --json', async () => {
-  expect((await runCommand('cluster:ls', [], world, { env: { ZKD_JSON: '1' } })).stdout).toMatch(/^NAME/);
-});
-
 it('lets ZKD_OUTPUT choose the format of lists', async () => {
   await world.up({ explicitSettings: { size: 1 } });
   expect((await runCommand('cluster:ls', [], world, { env: { ZKD_OUTPUT: 'name' } })).stdout).toBe('zk\n');
   expect((await runCommand('cluster:ls', ['-o', 'table'], world, { env: { ZKD_OUTPUT: 'name' } })).stdout).toMatch(
     /^NAME/,
   );
+});
+
+it.each<[Record<string, string>, string]>([
+  [{ ZKD_CONTAINERS_ROOT: '/services' }, '/services'],
+  [{ ZKD_CONTAINERS_ROOT: '/services', ZKD_LB_ROOT: '/balanced' }, '/balanced'],
+  [{ ZKD_CONFIG_ROOT: '/keys', ZKD_IMAGE: 'missing:1' }, '/docker'],
+])('lets lb up with %j follow the registry in %s', async (env, root) => {
+  const { run, engine } = await createChangeWorld();
+  const { exitCode, stderr } = await run('lb:up', 'web', { env });
+  expect(exitCode, stderr).toBe(0);
+  expect(JSON.stringify(engine.container('zkd-lb-web').spec.labels)).toContain(root);
 });

@@ -15,10 +15,10 @@ import { explainFlags } from '../flags/common/explained.js';
 import { isAbsence, USE_MISSING_OK, type Absence } from '../flags/common/missing-ok.js';
 import { engineChoice, engineOfRemote, type EngineFlagValues } from '../flags/target/engine.js';
 import { explainFailure } from '../hints/explain-failure.js';
-import { checkVariables } from '../input/check-variables.js';
-import type { FlagDefinitions, UsedVariable } from '../input/invocation.js';
+import { checkDryRunVariable } from '../input/dry-run-variable.js';
+import type { FlagDefinitions } from '../input/invocation.js';
 import { parseInput } from '../input/parse-input.js';
-import { findSharedVariables } from '../input/shared-variables.js';
+import { rejectUnreadVariables } from '../input/unread-variables.js';
 import { readTarget } from '../output/target-flags.js';
 import { withRaisedLimit } from '../probe-limit.js';
 import { findEnsemblesAt } from '../target/ensemble-variables.js';
@@ -48,7 +48,6 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
 
   /** The parsed flags and arguments. */
   protected input: Values = {};
-  #sharedVariables: readonly UsedVariable[] = [];
   #targets: Targets | undefined;
   #confirmations!: Confirmations;
   readonly #engine = new Lazy<Engine>();
@@ -62,6 +61,7 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
   ): Promise<ParserOutput<F, B, A>> {
     const { invocation, output } = this;
     const { shell, env } = this.context;
+    await rejectUnreadVariables(invocation, env, this.#flagsOutsideInvocation);
     const { args = {}, strict, enableJsonFlag } = options;
     const input = {
       args: shell?.adaptArguments({ ...args }, invocation) ?? args,
@@ -78,9 +78,8 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
     for (const flag of await this.prepareTemplate(this.isChanging)) Object.assign(parsed.flags, { [flag]: true });
     // In a dry run, suggestions keep the form that has `--dry-run`.
     if (this.isDryRun) output.suggestions.isForShell = false;
-    this.#sharedVariables = findSharedVariables(invocation.variables, parsed);
     if (!shell) this.#raiseProbeLimit(parsed.metadata.flags['timeout']?.setFromDefault === true);
-    if (this.isChanging) await checkVariables({ invocation, sharedVariables: this.#sharedVariables, env, output });
+    if (this.isChanging) checkDryRunVariable({ invocation, env, output, runsUserProgram: this.runsUserProgram });
     for (const { text, isWarning } of explainFlags({ ...this.ctor.flags }, parsed.flags)) {
       if (isWarning) output.printWarning(text);
       else output.printInfo(text);
@@ -89,6 +88,12 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
     await this.#targets.selectEnsemblesOfMembers();
     await this.#setUpConfirmations(parsed.args);
     return parsed;
+  }
+
+  /** `--json`, which oclif handles itself, and the flags that a line of `znode shell` gets from the shell. */
+  get #flagsOutsideInvocation(): string[] {
+    const ofShell = Object.keys(this.context.shell?.target.flags ?? {});
+    return this.jsonEnabled() ? [...ofShell, 'json'] : ofShell;
   }
 
   #createTargets({ flags, args }: { readonly flags: Values; readonly args: Values }): Targets {
@@ -137,9 +142,9 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
     this.context = { ...this.context, queryServer: withRaisedLimit(this.context.queryServer, timeout) };
   }
 
-  /** Whether this flag was set by an environment variable that the commands of several topics read. */
-  protected isFromSharedVariable(flag: string): boolean {
-    return this.#sharedVariables.some((variable) => variable.flag === flag);
+  /** Whether the purpose of the command is to run a program of the user, which ZKD_DRY_RUN does not prevent. */
+  protected get runsUserProgram(): boolean {
+    return false;
   }
 
   /** The definitions of all flags. A line of `znode shell` has none for the target, which the shell has selected. */

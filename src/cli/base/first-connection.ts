@@ -1,7 +1,6 @@
 /** Retries the start of a command for `--wait` and `--retry-start`, and reports the outages. */
 import { hasCode, hasReason, isUnavailable, messageOf, type ZkdError } from '../../errors.js';
 import { retryDuringOutage } from '../../runtime/async/retry-during-outage.js';
-import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import type { Invocation } from '../input/invocation.js';
 import { RetryBackoff } from '../../runtime/async/backoff.js';
 import { FailureReporter } from '../../runtime/async/failure-reporter.js';
@@ -25,13 +24,9 @@ interface ConnectionWait {
   readonly onOutage: (error: unknown) => void;
 }
 
-/**
- * Returns how long to retry the first connection, or 0. `wait` is the parsed flag. ZKD_WAIT does not count, because it
- * may have been set for another command.
- */
+/** Returns how long to retry the first connection, or 0. `wait` is the parsed flag. */
 export function connectionWaitMsOf(invocation: Invocation, wait: unknown): number {
-  const input = invocation.explicitValueOf('wait');
-  if (typeof wait !== 'number' || input === undefined || parseBoolean(input) !== undefined) return 0;
+  if (typeof wait !== 'number' || !invocation.isSet('wait')) return 0;
   const hasTimeout = invocation.isSet('timeout');
   return hasTimeout ? 0 : wait;
 }

@@ -37,7 +37,6 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
       onRetryStart: () => {
         this.runsUntilInterrupted = true;
       },
-      usesEphemeralVariable: this.isFromSharedVariable('ephemeral'),
     });
     return this.#sessions;
   }

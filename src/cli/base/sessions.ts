@@ -14,10 +14,9 @@ import type { SessionFlagValues } from '../flags/target/session.js';
 import type { Invocation } from '../input/invocation.js';
 import type { Output } from '../output/output.js';
 import type { ShellContext } from '../shell/shell-context.js';
-import { ambiguousEphemeralError } from '../target/ensemble-variables.js';
 import { warnIfChrootIsMissing } from '../target/missing-chroot.js';
 import { FIRST_SIDE } from '../target/side.js';
-import { mayBeOnEngine, type Target } from '../target/target.js';
+import type { Target } from '../target/target.js';
 import type { Targets } from '../target/targets.js';
 import {
   connectionWaitMsOf,
@@ -45,8 +44,6 @@ interface SessionsOptions {
   readonly retriesStart: boolean;
   /** Called when the command starts to retry, which only a signal ends. */
   readonly onRetryStart: () => void;
-  /** Whether ZKD_EPHEMERAL has set the command's flag `--ephemeral`. */
-  readonly usesEphemeralVariable: boolean;
 }
 
 /** The settings of one connection that differ from the flags. */
@@ -106,8 +103,7 @@ export class Sessions extends OpenSessions {
 
   /** Opens a session with the command's target. It is closed at the end of the command. */
   async connect(options: ConnectOptions = {}): Promise<ConnectedSession> {
-    const { flags, shell, usesEphemeralVariable } = this.#options;
-    if (usesEphemeralVariable) await this.#rejectEnsembleVariable(options);
+    const { flags, shell } = this.#options;
     // `znode restore` works as the super user even if the shell does not.
     const isSuperUser = options.isSuperUser ?? flags['super-user'];
     const canBorrow = shell !== undefined && (!isSuperUser || shell.target.flags['super-user'] === true);
@@ -207,15 +203,5 @@ export class Sessions extends OpenSessions {
       sessionTimeoutMs: flags['session-timeout'],
       timeoutMs,
     });
-  }
-
-  /** Rejects ZKD_EPHEMERAL for an ephemeral ensemble, because the variable was most likely set for `cluster up`. */
-  async #rejectEnsembleVariable(settings: ConnectionSettings): Promise<void> {
-    const { targets } = this.#options;
-    const { servers } = await this.connection(settings);
-    if (!mayBeOnEngine(await targets.first())) return;
-    const owners = await targets.context.findEnsemblesAt(servers);
-    const ephemeral = owners.find(({ isEphemeral }) => isEphemeral);
-    if (ephemeral) throw ambiguousEphemeralError(ephemeral.name);
   }
 }

@@ -34,7 +34,13 @@ export interface ManifestCommand {
 
 const CARRIED_FLAGS = [...TARGET_FLAGS, 'root', 'super-user', ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS, ...ENGINE_FLAGS];
 
-export function createCommandTable(commands: readonly ManifestCommand[]): { groups: CommandGroup[] } {
+interface CommandTable {
+  readonly groups: readonly CommandGroup[];
+  /** The variables that set a flag of any command. */
+  readonly variables: readonly string[];
+}
+
+export function createCommandTable(commands: readonly ManifestCommand[]): CommandTable {
   const groups = new Map<string, CommandGroup>();
   for (const command of commands) {
     const targetFlags = targetFlagsOf(command);
@@ -43,7 +49,8 @@ export function createCommandTable(commands: readonly ManifestCommand[]): { grou
     const row: CommandRow = { changes: changesOf(command), namePosition: namePositionOf(command) };
     groups.set(key, { ...targetFlags, commands: { ...groups.get(key)?.commands, [name]: row } });
   }
-  return { groups: [...groups.values()] };
+  const variables = commands.flatMap(({ flags }) => Object.values(flags).flatMap((flag) => flag?.env ?? []));
+  return { groups: [...groups.values()], variables: [...new Set(variables)].sort() };
 }
 
 function targetFlagsOf({ flags }: ManifestCommand): TargetFlagNames {

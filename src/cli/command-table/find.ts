@@ -22,6 +22,9 @@ export function makesChanges({ changes }: CommandRow, args: readonly string[]): 
   return changes.some((name) => flags.includes(`--${name}`));
 }
 
+/** Returns whether a variable sets a flag of any command. */
+export const isFlagVariable = (name: string): boolean => table.variables.includes(name);
+
 function listCommands({ commands, ...targetFlags }: CommandGroup): CommandFacts[] {
   return Object.entries(commands).flatMap(([name, row]) =>
     row ? [{ ...targetFlags, ...row, nameWords: name.split(' ') }] : [],

@@ -2,7 +2,6 @@
 import type { Command } from '@oclif/core/command';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { compare } from '../../runtime/compare.js';
-import { topicVariableOf } from '../input/topic-variables.js';
 import { takesTemplate } from '../output/template/commands.js';
 import { guideOf } from './guides.js';
 import { withKubeExample, type Example } from './kube-example.js';
@@ -71,8 +70,7 @@ function labelOf(flag: Command.Flag.Cached): string {
   return `${shortName}${longName} ${String(flag.helpValue ?? flag.options?.join('|') ?? 'VALUE')}`;
 }
 
-function describeFlags({ id, flags }: ManifestCommand): FlagHelp[] {
-  const [topic = ''] = id.split(':');
+function describeFlags({ flags }: ManifestCommand): FlagHelp[] {
   return Object.values(flags)
     .filter(({ hidden }) => !hidden)
     .map((flag) => ({
@@ -80,7 +78,7 @@ function describeFlags({ id, flags }: ManifestCommand): FlagHelp[] {
       label: labelOf(flag),
       // oclif defines `--json` itself, and words it differently.
       summary: flag.name === 'json' ? 'Print the result as JSON.' : withDefault(flag.summary ?? '', flag.default),
-      variable: flag.env === undefined ? undefined : topicVariableOf(flag.env, topic),
+      variable: flag.env,
       group: flag.helpGroup,
     }));
 }

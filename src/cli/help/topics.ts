@@ -1,6 +1,6 @@
 /** The pages that explain what all commands share. The manual has the same pages. Pure. */
 import { KUBE_SETTINGS } from '../../servers/remotes/index.js';
-import { SHARED_VARIABLES } from '../input/topic-variables.js';
+import { TOPIC_VARIABLES } from '../input/topic-variables.js';
 import type { Catalogue, FlagHelp, TopicHelp } from './catalogue.js';
 import type { Page } from './page.js';
 import { exitCodeRows, flagRows } from './rows.js';
@@ -68,16 +68,25 @@ function connectionPage({ sharedFlags }: Catalogue): Page {
 
 function environmentPage({ sharedFlags }: Catalogue): Page {
   const ofFlags = sharedFlags.filter(({ name, variable }) => variable !== undefined && !name.startsWith('to-'));
+  const overrides = TOPIC_VARIABLES.map(
+    (variable) => `For the ${variable.topic} commands, ${variable.name} overrides ${variable.overrides}.`,
+  );
   return [
     {
-      text: 'Many flags have a variable, which --help-all shows. A flag overrides its variable. No variable confirms a change.',
+      text: 'Many flags have a variable, which --help-all shows. A flag overrides its variable. A variable has one meaning in all commands. Apart from the target, no variable selects or widens what a command changes, and none confirms a change.',
+    },
+    {
+      text: 'If a variable is named after a flag of the command, such as ZKD_RECURSIVE, and no command reads it, the command exits with 2 unless you pass that flag. An empty variable counts as unset.',
     },
     {
       title: 'ZKD',
       rows: [
         ['ZKD_AUTH', 'Credentials, one scheme:credential per line, or "kerberos". A remote ignores them.'],
         ['ZKD_TLS_PASSPHRASE', 'Passphrase of an encrypted key or store.'],
-        ['ZKD_DRY_RUN', 'If true, commands that remove or overwrite something only show what they would do.'],
+        [
+          'ZKD_DRY_RUN',
+          'If true, commands only show what they would change. Those without --dry-run exit with 2, unless they run your program.',
+        ],
         [
           'ZKD_DEBUG',
           'If set, zkd prints stack traces and the errors that it ignores. With "engine", "zookeeper" or "engine,zookeeper", it also prints each request to them.',
@@ -104,7 +113,7 @@ function environmentPage({ sharedFlags }: Catalogue): Page {
     },
     {
       title: 'VARIABLES WITH A TOPIC',
-      text: `A variable such as ZKD_CLUSTER_FILE applies only to the commands of its topic. It overrides the short name, which applies to all topics: ${SHARED_VARIABLES.join(', ')}.`,
+      text: `If a flag has another meaning in another topic, its variable has the name of the topic, such as ZKD_CLUSTER_FILE or ZKD_LB_IMAGE. ${overrides.join(' ')}`,
     },
   ];
 }

@@ -66,14 +66,3 @@ export function variableConflictError({ owner, cluster, chroot, side }: Variable
     details: { clusters: [owner, cluster] },
   });
 }
-
-/** Returns the error for a `ZKD_EPHEMERAL` that could apply to either the ensemble or the znode. */
-export function ambiguousEphemeralError(cluster: string): ZkdError {
-  const message = `ZKD_EPHEMERAL is set and ensemble "${cluster}" is ephemeral, so the variable may be intended for the ensemble rather than the znode`;
-  return new ZkdError('usage', message, {
-    suggestions: [
-      'If it is for the ensemble, set ZKD_CLUSTER_EPHEMERAL instead of ZKD_EPHEMERAL',
-      'For an ephemeral znode, use --ephemeral or ZKD_ZNODE_EPHEMERAL',
-    ],
-  });
-}

@@ -29,12 +29,12 @@ import { GIB, MIB } from '../../runtime/bytes.js';
 export type HelpTier = 'essential' | 'common' | 'advanced';
 
 export interface Setting<T> extends ValueKind<T> {
-  /** The name of the flag. The variable and the file key follow from it: `tick-time`, `ZKD_TICK_TIME`, `tickTime`. */
+  /** The name of the flag. The file key follows from it: `tick-time`, `tickTime`. */
   readonly flag: string;
   /** Set if the flag can be repeated. `parse` then receives one value on each line. */
   readonly isRepeated?: true;
-  /** Set if the flag has no environment variable. Only flags that were released with a variable have one. */
-  readonly hasNoVariable?: true;
+  /** The environment variable of the flag. A new setting has none. */
+  readonly variable?: string;
   /** The value for a new ensemble, and for one that was stored without this setting. */
   readonly default: NoInfer<T>;
   /** The help text of the flag. A flag without `value` is a boolean flag. */
@@ -65,6 +65,7 @@ const row = <T>(setting: Setting<T>): Setting<T> => setting;
 const ROWS = {
   size: row({
     flag: 'size',
+    variable: 'ZKD_SIZE',
     ...integerValue('Size', 1, 9),
     default: 3,
     help: { tier: 'essential', value: '1-9', summary: 'Number of voting members.' },
@@ -73,6 +74,7 @@ const ROWS = {
   }),
   observers: row({
     flag: 'observers',
+    variable: 'ZKD_OBSERVERS',
     ...integerValue('Number of observers', 0, 9),
     default: 0,
     help: { tier: 'common', value: '0-9', summary: 'Number of non-voting members.' },
@@ -81,6 +83,7 @@ const ROWS = {
   }),
   image: row({
     flag: 'image',
+    variable: 'ZKD_IMAGE',
     ...patternValue('Image', 'an image reference such as zookeeper:3.9', /^[A-Za-z0-9][\w./:@-]{0,254}$/),
     default: DEFAULT_IMAGE,
     help: { tier: 'essential', value: 'REFERENCE', summary: 'ZooKeeper image.' },
@@ -90,6 +93,7 @@ const ROWS = {
   /** The first host port. With `auto`, zkd chooses it when the ensemble is created. */
   clientPort: row<number | 'auto'>({
     flag: 'client-port',
+    variable: 'ZKD_CLIENT_PORT',
     allowed: 'a port from 1024 to 65535, or auto',
     parse: (input) => (input === 'auto' ? 'auto' : parseWholeNumber(input, 'Client port', 1024, 65535)),
     default: 'auto',
@@ -107,7 +111,6 @@ const ROWS = {
     flag: 'admin-port',
     allowed: 'a port from 1024 to 65535, or none',
     parse: (input) => (input === 'none' ? null : parseWholeNumber(input, 'Admin port', 1024, 65535)),
-    hasNoVariable: true,
     default: null,
     help: {
       tier: 'advanced',
@@ -119,6 +122,7 @@ const ROWS = {
   }),
   bind: row({
     flag: 'bind',
+    variable: 'ZKD_BIND',
     ...defineValueKind('Bind address', 'an IPv4 address such as 127.0.0.1', (input) =>
       isIPv4(input) ? input : undefined,
     ),
@@ -130,6 +134,7 @@ const ROWS = {
   /** An existing network to join; null to create a separate one. */
   network: row<string | null>({
     flag: 'network',
+    variable: 'ZKD_NETWORK',
     ...NETWORK,
     default: null,
     help: {
@@ -146,7 +151,6 @@ const ROWS = {
     flag: 'alias',
     ...ALIASES,
     isRepeated: true,
-    hasNoVariable: true,
     default: [],
     help: {
       tier: 'common',
@@ -158,6 +162,7 @@ const ROWS = {
   }),
   subnet: row<string | null>({
     flag: 'subnet',
+    variable: 'ZKD_SUBNET',
     ...SUBNET,
     default: null,
     help: { tier: 'advanced', value: 'CIDR', summary: 'Subnet of the new network.', default: 'chosen by the engine' },
@@ -166,6 +171,7 @@ const ROWS = {
   }),
   heapBytes: row({
     flag: 'heap',
+    variable: 'ZKD_HEAP',
     allowed: 'a size from 32m to 64g',
     parse: (input) => parseBytes(input, 'Heap', 32 * MIB, 64 * GIB),
     format: formatBytes,
@@ -177,6 +183,7 @@ const ROWS = {
   /** The memory limit. Null means the heap size plus 256 MB. */
   memoryBytes: row<number | null>({
     flag: 'memory',
+    variable: 'ZKD_CLUSTER_MEMORY',
     allowed: 'a size from 64m to 256g, or none for heap + 256m',
     parse: (input) => (input === 'none' ? null : parseBytes(input, 'Memory', 64 * MIB, 256 * GIB)),
     format: (value) => (value === null ? 'heap + 256m' : formatBytes(value)),
@@ -187,6 +194,7 @@ const ROWS = {
   }),
   cpus: row<number | null>({
     flag: 'cpus',
+    variable: 'ZKD_CLUSTER_CPUS',
     allowed: 'a number from 0.1 to 256, or none for no limit',
     parse: (input) => (input === 'none' ? null : parseDecimal(input, 'Number of CPUs', 0.1, 256)),
     default: null,
@@ -196,6 +204,7 @@ const ROWS = {
   }),
   tickTimeMs: row({
     flag: 'tick-time',
+    variable: 'ZKD_TICK_TIME',
     ...TICK_TIME,
     default: 2000,
     help: { tier: 'advanced', value: 'DURATION', summary: "ZooKeeper's basic time unit." },
@@ -205,6 +214,7 @@ const ROWS = {
   /** Additional zoo.cfg settings. */
   set: row({
     flag: 'set',
+    variable: 'ZKD_SET',
     ...ZOO_SETTINGS,
     isRepeated: true,
     default: {},
@@ -219,6 +229,7 @@ const ROWS = {
   /** The servers' Java options, as on the command line. */
   javaOptions: row({
     flag: 'java-options',
+    variable: 'ZKD_JAVA_OPTIONS',
     allowed: 'options such as -XX:+UseG1GC, separated by spaces, or none',
     parse: parseJavaOptions,
     default: null,
@@ -231,7 +242,6 @@ const ROWS = {
     flag: 'volume',
     ...HOST_FILES,
     isRepeated: true,
-    hasNoVariable: true,
     default: [],
     help: {
       tier: 'advanced',
@@ -247,7 +257,6 @@ const ROWS = {
     ...defineValueKind('Log level', 'debug, info, warn or default', (input) =>
       LOG_LEVELS.find((level) => level === input.toLowerCase()),
     ),
-    hasNoVariable: true,
     default: 'default',
     help: {
       tier: 'advanced',
@@ -260,6 +269,7 @@ const ROWS = {
   }),
   restart: row({
     flag: 'restart',
+    variable: 'ZKD_CLUSTER_RESTART',
     ...defineValueKind('Restart policy', 'unless-stopped or no', (input) =>
       RESTART_POLICIES.find((policy) => policy === input),
     ),
@@ -270,6 +280,7 @@ const ROWS = {
   }),
   growable: row({
     flag: 'growable',
+    variable: 'ZKD_GROWABLE',
     ...booleanValue('Growable'),
     default: false,
     help: { tier: 'advanced', summary: 'Prepare a single member so that others can join later without a restart.' },
@@ -278,6 +289,7 @@ const ROWS = {
   }),
   ephemeral: row({
     flag: 'ephemeral',
+    variable: 'ZKD_CLUSTER_EPHEMERAL',
     ...booleanValue('Ephemeral'),
     default: false,
     help: { tier: 'common', summary: 'Use anonymous volumes, so that the data is removed with the containers.' },
@@ -287,6 +299,7 @@ const ROWS = {
   /** Whether each member runs on a separate host of the swarm that the engine manages. */
   swarm: row({
     flag: 'swarm',
+    variable: 'ZKD_SWARM',
     ...booleanValue('Swarm'),
     default: false,
     help: {
@@ -302,6 +315,7 @@ const ROWS = {
    */
   spread: row<string | null>({
     flag: 'spread',
+    variable: 'ZKD_SPREAD',
     ...patternValue('Spread', 'the name of a node label, such as zone', /^[A-Za-z0-9][\w./-]{0,126}$/),
     default: null,
     help: {
@@ -315,6 +329,7 @@ const ROWS = {
   /** Whether members and clients use mutual TLS. */
   secure: row({
     flag: 'secure',
+    variable: 'ZKD_SECURE',
     ...booleanValue('Secure'),
     default: false,
     help: {
@@ -327,6 +342,7 @@ const ROWS = {
   /** Additional names for the members' certificates. */
   tlsName: row({
     flag: 'tls-name',
+    variable: 'ZKD_TLS_NAME',
     ...HOST_NAMES,
     isRepeated: true,
     default: [],

@@ -66,12 +66,10 @@ To back up a ZooKeeper that zkd does not manage, pass --docker, --kube, --connec
   };
   static override flags = {
     dir: string({
-      env: 'ZKD_DIR',
       helpValue: 'DIR',
       summary: 'Folder for timestamped backups. It is created if missing.',
     }),
     keep: custom<number>({
-      env: 'ZKD_KEEP',
       helpValue: 'N',
       parse: async (input) => parseWholeNumber(input, 'Number of backups', 1, 1_000_000),
       summary: "Keep only the ensemble's newest N backups in --dir, and the last one before each loss of data.",

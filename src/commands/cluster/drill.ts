@@ -45,7 +45,6 @@ A COMMAND runs once per scenario, with the variables of "cluster env". It must s
   static override args = requiredClusterArgument;
   static override flags = {
     scenario: string({
-      env: 'ZKD_SCENARIO',
       multiple: true,
       multipleNonGreedy: true,
       helpValue: 'NAME,...',

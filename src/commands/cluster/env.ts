@@ -34,7 +34,7 @@ Apache Curator connects to the members by their container names. To use it on th
   static override flags = {
     format: option({
       options: ENVIRONMENT_FORMATS,
-      env: 'ZKD_FORMAT',
+      env: 'ZKD_CLUSTER_FORMAT',
       default: 'shell',
       summary: 'Output format, or a template; github appends to the file in $GITHUB_ENV.',
     })(),

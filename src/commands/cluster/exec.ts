@@ -33,6 +33,10 @@ export default class ClusterExec extends ClusterCommand<ExecResult> {
     ...execFlags("the server's user"),
   };
 
+  protected override get runsUserProgram(): boolean {
+    return true;
+  }
+
   async run(): Promise<ExecResult> {
     const parsed = await this.parse(ClusterExec);
     const { flags } = parsed;

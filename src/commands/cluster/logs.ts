@@ -54,7 +54,6 @@ For a ZooKeeper that zkd does not manage, pass --docker, --kube, --connect or th
     ...membersFlag,
     ...logFlags('member'),
     export: string({
-      env: 'ZKD_EXPORT',
       helpValue: 'DIR',
       summary: 'Save logs, configuration and status in a folder.',
     }),

@@ -114,7 +114,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
       summary: 'Read the files of a running ensemble.',
       exclusive: LOCATION_FLAGS,
     }),
-    ...locationFlags({ dir: 'ZKD_FROM_DIR', volume: 'ZKD_FROM_VOLUME' }),
+    ...locationFlags,
     'accept-data-loss': boolean({
       summary:
         'Use the intact part of damaged data. With --replace, also continue if the current data cannot be backed up.',
@@ -207,13 +207,8 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
     { file, name }: { readonly file?: string; readonly name?: string },
     flags: Parameters<typeof dataOriginOf>[0] & { readonly 'from-cluster'?: string },
   ): { readonly from: DataOrigin; readonly argument: string | undefined } {
-    // If any `--from-*` location flag is on the command line, ignore the environment variables of all location flags.
-    const explicit = Object.entries(flags).filter(
-      ([flag]) => LOCATION_FLAGS.includes(flag) && this.invocation.isExplicit(flag),
-    );
-    const locations = explicit.length > 0 ? Object.fromEntries(explicit) : flags;
     const cluster = flags['from-cluster'];
-    const from = cluster === undefined ? dataOriginOf(locations) : { cluster };
+    const from = cluster === undefined ? dataOriginOf(flags) : { cluster };
     if (from && name !== undefined)
       throw new ZkdError(
         'usage',

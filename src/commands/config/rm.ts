@@ -46,7 +46,6 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
     recursive: boolean({
       char: 'r',
       aliases: ['R'],
-      env: 'ZKD_RECURSIVE',
       summary: 'Also remove all keys below KEY.',
     }),
     ...versionFlag('the key'),

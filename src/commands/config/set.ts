@@ -27,7 +27,7 @@ Pass a secret on stdin or with --file, because other users can see the arguments
   ];
   static override args = { ...keyArgument, ...valueArgument };
   static override flags = {
-    ...dataFlag,
+    ...dataFlag('ZKD_CONFIG_FILE'),
     trim: boolean({ summary: 'Remove the trailing newline from stdin or the file.' }),
     ...versionFlag('the key'),
     ...dryRunFlag,

@@ -52,7 +52,6 @@ export default class ConfigStatus extends RegistryCommand<StatusResult> {
   static override flags = {
     prune: boolean({ summary: 'Forget the files of containers that this engine no longer has.' }),
     forget: targetFlag({
-      env: 'ZKD_FORGET',
       summary: 'Forget this file, without removing it from the container. Can be repeated.',
     }),
     ...outputFlag,

@@ -97,7 +97,7 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
     },
   ];
   static override flags = {
-    explicit: boolean({ env: 'ZKD_EXPLICIT', summary: 'Register only containers that name a service.' }),
+    explicit: boolean({ summary: 'Register only containers that name a service.' }),
     filter: string({
       multiple: true,
       multipleNonGreedy: true,
@@ -111,7 +111,7 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
     }),
     stop: boolean({ summary: 'Stop the agent that --detach has started.', exclusive: ['once'] }),
     ...addressFlags,
-    once: boolean({ env: 'ZKD_ONCE', summary: 'Write persistent records once, and exit.' }),
+    once: boolean({ summary: 'Write persistent records once, and exit.' }),
     ...dryRunFlag,
     ...advanced({
       ...preferredNetworkFlag,

@@ -39,7 +39,7 @@ export default class ContainersDiff extends RegistryCommand<DiffResult> {
     },
   ];
   static override flags = {
-    explicit: boolean({ env: 'ZKD_EXPLICIT', summary: 'Compare only containers that name a service.' }),
+    explicit: boolean({ summary: 'Compare only containers that name a service.' }),
     ...addressFlags,
     ...preferredNetworkFlag,
     ...rootFlag,

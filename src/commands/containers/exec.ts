@@ -40,6 +40,10 @@ While ZooKeeper is down, a service means only the containers that "zkd container
     ...protectionYesFlag,
   };
 
+  protected override get runsUserProgram(): boolean {
+    return true;
+  }
+
   async run(): Promise<ContainerExecResult> {
     const { args, flags } = await this.parse(ContainersExec);
     const command = this.invocation.requireChild(cmd`zkd containers exec ${args.service} -- sh`);

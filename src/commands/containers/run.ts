@@ -110,13 +110,13 @@ Running the command again creates missing containers, and starts or reconnects e
     ...derivedServiceFlags,
     ...replicasFlag,
     wait: boolean({
-      env: 'ZKD_WAIT',
+      env: 'ZKD_CONTAINERS_WAIT',
       allowNo: true,
       default: false,
       summary: 'Wait until all containers are registered, and healthy or up for two seconds.',
     }),
     name: string({
-      env: 'ZKD_NAME',
+      env: 'ZKD_CONTAINERS_NAME',
       helpValue: 'NAME',
       summary: 'Container name; replicas get a number appended.',
     }),

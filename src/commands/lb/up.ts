@@ -77,7 +77,7 @@ Run the command again to change a setting; those that you omit keep their values
   };
   static override flags = {
     publish: custom({
-      env: 'ZKD_PUBLISH',
+      env: 'ZKD_LB_PUBLISH',
       helpValue: '[ADDRESS:]PORT',
       parse: async (input) => parsePublication(input),
       summary: 'Host port to listen on, on 127.0.0.1 unless you add an address. [default when created: none]',
@@ -92,13 +92,13 @@ Run the command again to change a setting; those that you omit keep their values
     ...dryRunFlag,
     ...advanced({
       name: custom({
-        env: 'ZKD_NAME',
+        env: 'ZKD_LB_NAME',
         helpValue: 'NAME',
         parse: async (input) => parseContainerName(input),
         summary: 'Name of the container. [default: zkd-lb-SERVICE]',
       })(),
       image: string({
-        env: 'ZKD_IMAGE',
+        env: 'ZKD_LB_IMAGE',
         helpValue: 'REFERENCE',
         summary: `Debian-based HAProxy image to run. [default when created: ${DEFAULT_IMAGE}]`,
       }),

@@ -1,18 +1,14 @@
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
-import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import { electionPathArgument } from '../../cli/flags/znode/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { describeMissingLeader, loadInspection, REVOKE_REQUEST, type Contender } from '../../services/recipes/index.js';
-import { parseDurationMs } from '../../runtime/text/quantities.js';
 import { readOwners } from '../../servers/sessions/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { durationFlag } from '../../cli/flags/common/duration.js';
 import { unlessMissing } from '../../zookeeper/index.js';
-
-const DEFAULT_WAIT = '30s';
 
 interface ResignResult {
   readonly path: string;
@@ -48,10 +44,9 @@ This works only for a leader that was started with "zkd leader run".`;
   static override args = electionPathArgument;
   static override flags = {
     wait: durationFlag({
-      env: 'ZKD_WAIT',
-      default: DEFAULT_WAIT,
-      // Other commands read ZKD_WAIT as a boolean. Here such a value selects the default.
-      parse: (input) => parseDurationMs(parseBoolean(input) === undefined ? input : DEFAULT_WAIT, 'Time to wait'),
+      env: 'ZKD_LEADER_WAIT',
+      default: '30s',
+      label: 'Time to wait',
       summary: 'Maximum time to wait for the leader.',
     }),
     ...dryRunFlag,

@@ -46,12 +46,11 @@ When COMMAND exits or the leadership is lost, zkd rejoins the election. COMMAND 
   static override baseFlags = { ...HoldCommand.baseFlags, ...childFlags };
   static override flags = {
     container: string({
-      env: 'ZKD_CONTAINER',
       helpValue: 'NAME',
       summary: 'Run this existing container instead of a command.',
       exclusive: ['on-suspend'],
     }),
-    once: boolean({ env: 'ZKD_ONCE', summary: 'Exit after the first term as leader.' }),
+    once: boolean({ summary: 'Exit after the first term as leader.' }),
     'on-elected': string({
       env: 'ZKD_ON_ELECTED',
       helpValue: 'LINE',
@@ -59,7 +58,7 @@ When COMMAND exits or the leadership is lost, zkd rejoins the election. COMMAND 
     }),
     'on-lost': string({ env: 'ZKD_ON_LOST', helpValue: 'LINE', summary: 'Shell command to run after each term.' }),
     ...advanced({
-      ...holdFlags,
+      ...holdFlags('ZKD_LEADER_WAIT'),
       ...hookTimeoutFlag('--on-elected or --on-lost'),
       ...retryStartFlag({ exclusive: ['wait', 'no-wait'] }),
     }),
@@ -67,12 +66,16 @@ When COMMAND exits or the leadership is lost, zkd rejoins the election. COMMAND 
     ...protectionYesFlag,
   };
 
+  /** With `--container`, zkd itself starts and stops a container. */
+  protected override get runsUserProgram(): boolean {
+    return !this.invocation.isExplicit('container');
+  }
+
   async run(): Promise<HoldResult> {
     const { args, flags } = await this.parse(LeaderRun);
     const [file, ...rest] = this.invocation.child ?? [];
     const hasCommand = file !== undefined;
-    // A command after "--" overrides ZKD_CONTAINER, but conflicts with an explicit --container.
-    const hasContainer = flags.container !== undefined && (!hasCommand || this.invocation.isExplicit('container'));
+    const hasContainer = flags.container !== undefined;
     if (!hasCommand && !hasContainer)
       throw usageError('Nothing to run: pass a command after "--", or use --container NAME');
     if (hasCommand && hasContainer) throw usageError('--container cannot be used with a command after "--"');

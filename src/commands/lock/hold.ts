@@ -53,7 +53,7 @@ If the lock may be lost, zkd exits with 8, and your script has to stop its own w
   ];
   static override args = lockPathArgument;
   static override flags = {
-    ...holdFlags,
+    ...holdFlags('ZKD_LOCK_WAIT'),
     pid: custom<number>({
       env: 'ZKD_PID',
       helpValue: 'PID',

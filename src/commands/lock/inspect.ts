@@ -46,7 +46,7 @@ Without PATH, it searches the whole tree and shows all locks.`;
   static override args = optionalPathArgument;
   static override flags = {
     ...adminFlag,
-    check: boolean({ env: 'ZKD_CHECK', summary: 'Exit with 10 if the lock is held.' }),
+    check: boolean({ env: 'ZKD_LOCK_CHECK', summary: 'Exit with 10 if the lock is held.' }),
     'missing-ok': boolean({ summary: 'Report the lock as free if PATH does not exist, instead of exiting with 3.' }),
   };
 

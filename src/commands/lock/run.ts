@@ -47,7 +47,7 @@ Use the same PATH on every host. If the lock may be lost, for example in a netwo
   static override args = lockPathArgument;
   static override baseFlags = { ...HoldCommand.baseFlags, ...childFlags };
   static override flags = {
-    ...holdFlags,
+    ...holdFlags('ZKD_LOCK_WAIT'),
     'conflict-exit-code': custom<number>({
       char: 'E',
       helpValue: 'N',
@@ -66,6 +66,10 @@ Use the same PATH on every host. If the lock may be lost, for example in a netwo
     ...graceFlags,
     ...protectionYesFlag,
   };
+
+  protected override get runsUserProgram(): boolean {
+    return true;
+  }
 
   async run(): Promise<HoldResult> {
     const { args, flags } = await this.parse(LockRun);

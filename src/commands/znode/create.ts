@@ -88,18 +88,18 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
   ];
   static override args = { ...pathArgument, ...dataArgument };
   static override flags = {
-    parents: boolean({ char: 'p', env: 'ZKD_PARENTS', summary: 'Create missing parents, open to everyone.' }),
-    ...dataFlag,
-    sequential: boolean({ char: 's', env: 'ZKD_SEQUENTIAL', summary: 'Append a sequence number to the name.' }),
+    parents: boolean({ char: 'p', summary: 'Create missing parents, open to everyone.' }),
+    ...dataFlag('ZKD_ZNODE_FILE'),
+    sequential: boolean({ char: 's', summary: 'Append a sequence number to the name.' }),
     ephemeral: boolean({
       char: 'e',
-      env: 'ZKD_EPHEMERAL',
+      env: 'ZKD_ZNODE_EPHEMERAL',
       summary: 'Remove the znode when the session ends.',
     }),
     ...aclFlag,
     ...advanced({
       container: boolean({
-        env: 'ZKD_CONTAINER',
+        env: 'ZKD_ZNODE_CONTAINER',
         summary: 'Create a container znode, which is removed after its last child.',
       }),
       ttl: durationFlag({

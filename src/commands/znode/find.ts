@@ -105,7 +105,7 @@ export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
   async run(): Promise<Streamed | DeleteResult> {
     const { args, flags, raw } = await this.parse(ZnodeFind);
     this.isStream = !flags.delete;
-    if (flags.delete) checkDeletionInput(flags, raw, this.context.env);
+    if (flags.delete) checkDeletionInput(flags, raw);
     if (flags.lines && !flags.data) throw new ZkdError('usage', '--lines requires --data');
     const query = queryOf(flags);
     return this.sessions.run((session, signal): Promise<Streamed | DeleteResult> => {

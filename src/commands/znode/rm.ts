@@ -58,7 +58,6 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
     recursive: boolean({
       char: 'r',
       aliases: ['R'],
-      env: 'ZKD_RECURSIVE',
       summary: 'Also remove all descendants.',
     }),
     ...versionFlag('the data'),

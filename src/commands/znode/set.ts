@@ -36,8 +36,8 @@ export default class ZnodeSet extends SessionCommand<SetResult> {
   ];
   static override args = { ...pathArgument, ...dataArgument };
   static override flags = {
-    ...dataFlag,
-    create: boolean({ env: 'ZKD_CREATE', summary: 'Create the znode if it does not exist.' }),
+    ...dataFlag('ZKD_ZNODE_FILE'),
+    create: boolean({ summary: 'Create the znode if it does not exist.' }),
     parents: boolean({ char: 'p', summary: 'Create the znode and its parents if needed, open to everyone.' }),
     ...versionFlag('the data'),
     ...dryRunFlag,

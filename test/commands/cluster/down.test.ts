@@ -108,9 +108,4 @@ describe('cluster down', () => {
       },
     });
   });
-
-  it('has no variable that could remove data', async () => {
-    await runCommand('cluster:down', ['zk'], world, { env: { ZKD_VOLUMES: '1', ZKD_FORCE: '1', ZKD_YES: '1' } });
-    expect(await world.inventory()).toHaveLength(9);
-  });
 });

@@ -39,12 +39,10 @@ describe('cluster rm', () => {
     expect(stdout).toMatch(/; the data of members 1, 3 was deleted\n$/);
   });
 
-  it('removes the members that a repeated flag or a variable selects', async () => {
+  it('removes the members that --member selects', async () => {
     const { stdout, exitCode } = await runCommand('cluster:rm', ['--member', '1', '--member', '3', '--force'], world);
     expect({ stdout, exitCode }).toEqual({ stdout: 'zk: removed zkd-zk-1, zkd-zk-3\n', exitCode: 0 });
-    const { document } = await runJson('cluster:rm', ['zk', '--force', '--volumes'], world, {
-      env: { ZKD_MEMBER: '2' },
-    });
+    const { document } = await runJson('cluster:rm', ['zk', '--member', '2', '--force', '--volumes'], world);
     expect(document).toMatchObject({
       cluster: 'zk',
       changed: true,

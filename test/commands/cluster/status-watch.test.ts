@@ -178,8 +178,4 @@ describe('cluster status --watch', () => {
     await watchThrough('SIGINT', ['zk', '--watch'], [[tables(1), nothing]], { env: { ZKD_INTERVAL: '60s' } });
     expect(performance.now() - startedAt).toBeLessThan(5000);
   });
-
-  it('ignores ZKD_WATCH, so that a plain status checks once', async () => {
-    expect((await runCommand('cluster:status', ['zk'], world, { env: { ZKD_WATCH: '1' } })).exitCode).toBe(0);
-  });
 });

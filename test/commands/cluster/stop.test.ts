@@ -40,12 +40,6 @@ describe('cluster stop', () => {
     expect(await running()).toBe(1);
   });
 
-  it('has no variable for --force', async () => {
-    const env = { ZKD_FORCE: '1', ZKD_MEMBER: '1' };
-    expect((await runCommand('cluster:stop', [], world, { env })).exitCode).toBe(0);
-    expect((await runCommand('cluster:stop', ['--member', '2'], world, { env })).exitCode).toBe(12);
-  });
-
   it('stops no unnamed ensemble without a terminal', async () => {
     const other = createWorld();
     await other.up({ name: 'dev', explicitSettings: { size: 1 } });

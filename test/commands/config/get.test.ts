@@ -72,7 +72,7 @@ describe('config get', () => {
   it('reads below another root with --root', async () => {
     world.znodes.put('/team/config/shop/color', { data: 'green' });
     expect(await world.run('get', ['shop/color', '--root', '/team/config'])).toMatchObject({ stdout: 'green' });
-    expect(await world.run('get', ['shop/color'], { env: { ZKD_ROOT: '/team/config' } })).toMatchObject({
+    expect(await world.run('get', ['shop/color'], { env: { ZKD_CONFIG_ROOT: '/team/config' } })).toMatchObject({
       stdout: 'green',
     });
   });

@@ -52,8 +52,8 @@ describe('containers exec', () => {
     ]);
   });
 
-  it('reads no variable of cluster exec', async () => {
-    await world.run('containers:exec web -- id', { env: { ZKD_USER: 'root', ZKD_TTY: '1' } });
+  it('reads no variable of cluster exec or containers run', async () => {
+    await world.run('containers:exec web -- id', { env: { ZKD_CONTAINERS_USER: 'root', ZKD_TTY: '1' } });
     expect(started).toMatchObject([{ user: undefined, isTerminal: false }]);
   });
 

@@ -68,8 +68,8 @@ describe('containers rm', () => {
     const { volumes } = world.engine.container('db-1');
     const mounts = [{ volume: volumes.get('/shared'), target: '/in' }];
     await world.engine.createContainer({ name: 'reader', image: 'web:1', mounts });
-    const withVariable = await zkd('containers:rm db --dry-run', { env: { ZKD_VOLUMES: 'true' } });
-    expect(withVariable.stdout).toContain(`volume ${volumes.get('/own')}: kept`);
+    const withoutFlag = await zkd('containers:rm db --dry-run');
+    expect(withoutFlag.stdout).toContain(`volume ${volumes.get('/own')}: kept`);
 
     const outcome = { removedVolumes: [volumes.get('/own')], keptVolumes: [volumes.get('/shared'), 'named'] };
     expect(await succeed('containers:rm db --volumes --dry-run')).toMatchObject(outcome);

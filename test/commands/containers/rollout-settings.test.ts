@@ -72,7 +72,12 @@ describe('a rollout of settings', () => {
   it('keeps the other settings, and reads no variable of containers run', async () => {
     await run(`${FULL} web:1`);
     const { env, labels, ...before } = world.engine.container('web-1').spec;
-    await rollout('--env A=3', { ZKD_MEMORY: '32m', ZKD_REPLICAS: '2', ZKD_RESTART: 'no', ZKD_NAME: 'other' });
+    await rollout('--env A=3', {
+      ZKD_CONTAINERS_MEMORY: '32m',
+      ZKD_REPLICAS: '2',
+      ZKD_CONTAINERS_RESTART: 'no',
+      ZKD_CONTAINERS_NAME: 'other',
+    });
     expect(await states()).toEqual(['web-1 3 running']);
     expect(world.engine.container('web-1').spec).toMatchObject({
       ...before,

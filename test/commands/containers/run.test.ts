@@ -181,7 +181,7 @@ describe('containers run', () => {
       ZKD_ENV: 'A=1 2\nB=3\n',
       ZKD_LABEL: 'x=1\ny=2',
       ZKD_VOLUME: 'va:/v\nwa:/w',
-      ZKD_PUBLISH: '80\n81',
+      ZKD_CONTAINERS_PUBLISH: '80\n81',
       ZKD_HEALTH_CMD: '["server", "check"]',
       ZKD_HEALTH_INTERVAL: '1s',
       ZKD_REPLICAS: '2',

@@ -4,7 +4,6 @@ import ZkdHelp from '../../../src/cli/help.js';
 import { replaceContext } from '../../../src/cli/command-context.js';
 import { flagsOf, loadCommand, loadCommands } from '../../support/commands.js';
 import { fakePorts, loadConfig } from '../../support/run-command.js';
-import { topicVariableOf } from '../../../src/cli/input/topic-variables.js';
 
 async function fresh() {
   const { ports, stdout, stderr } = fakePorts(new Error('nobody may open the engine'));
@@ -113,7 +112,7 @@ it('with --help-all describes every flag of every command, with its variable', a
     for (const [name, { env, hidden }] of Object.entries(flagsOf(command))) {
       if (hidden) continue;
       expect(stdout, id).toMatch(new RegExp(`^ +(-\\w, )?--(\\[no-\\])?${name}\\s`, 'm'));
-      if (env) expect(stdout, id).toContain(`[$${topicVariableOf(env, id.split(':')[0] ?? '')}]`);
+      if (env) expect(stdout, id).toContain(`[$${env}]`);
     }
   }
 });

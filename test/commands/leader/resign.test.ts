@@ -11,7 +11,7 @@ describe('leader resign', () => {
     world.znodes.onRequest = ({ method, path }) => {
       if (method === 'watchNode' && path === leading) setImmediate(() => world.znodes.remove(leading));
     };
-    const { exitCode, document } = await world.json('leader:resign', [PATH], { env: { ZKD_WAIT: 'yes' } });
+    const { exitCode, document } = await world.json('leader:resign', [PATH]);
     expect([exitCode, document]).toMatchObject([
       0,
       { path: PATH, resigned: { session: first.id }, leader: { session: second.id } },
@@ -23,7 +23,7 @@ describe('leader resign', () => {
       '__REVOKE__',
     );
     // A leader that has already been asked can be asked again.
-    expect((await world.run('leader:resign', [PATH], { env: { ZKD_WAIT: '20ms' } })).exitCode).toBe(7);
+    expect((await world.run('leader:resign', [PATH], { env: { ZKD_LEADER_WAIT: '20ms' } })).exitCode).toBe(7);
   });
 
   it('only names the leader in a dry run', async () => {

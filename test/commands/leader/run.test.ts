@@ -66,9 +66,8 @@ Warning: "${logLine('lost')}; exit 4" exited with code 4
     expect(await readResult()).toEqual({ ...held, source: 'child', code: 5, reason: 'ended' });
   });
 
-  it('prints nothing with --quiet, and prefers a command to ZKD_CONTAINER', async () => {
-    const env = { ZKD_ONCE: '1', ZKD_CONTAINER: 'cron' };
-    expect(await run(['--quiet', '--', 'true'], { env })).toMatchObject({ exitCode: 0, stdout: '', stderr: '' });
+  it('prints nothing with --quiet', async () => {
+    expect(await run(['--once', '--quiet', '--', 'true'])).toMatchObject({ exitCode: 0, stdout: '', stderr: '' });
   });
 
   it('stops the command when it is asked to resign', async () => {

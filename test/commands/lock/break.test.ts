@@ -78,9 +78,9 @@ describe('lock break', () => {
     expect(world.znodes.tree.stat(node)).not.toBeNull();
   });
 
-  it('ignores ZKD_FORCE', async () => {
+  it('exits with 12 without --force, and with 3 for a missing lock', async () => {
     await enqueue(holder, PATH);
-    expect((await world.run('lock:break', [PATH], { env: { ZKD_FORCE: '1' } })).exitCode).toBe(12);
+    expect((await world.run('lock:break', [PATH])).exitCode).toBe(12);
     expect((await world.run('lock:break', ['/none'])).exitCode).toBe(3);
   });
 });

@@ -187,7 +187,7 @@ describe('lock inspect', () => {
     await enqueue(clients()[0], '/locks/job');
     expect([await code('/locks/free'), await code('/locks/job')]).toEqual([0, 0]);
     expect([await code('/locks/free', '--check'), await code('/locks/job', '--check')]).toEqual([0, 10]);
-    const variable = await world.json('lock:inspect', ['/locks/job'], { env: { ZKD_CHECK: 'yes' } });
+    const variable = await world.json('lock:inspect', ['/locks/job'], { env: { ZKD_LOCK_CHECK: 'yes' } });
     expect([variable.exitCode, variable.document['lock']]).toMatchObject([10, { held: true }]);
     expect((await world.run('lock:inspect', ['/locks/free'])).stdout).toBe('/locks/free  free (recipe: unknown)\n');
   });

@@ -165,16 +165,16 @@ describe('a lock that is held', () => {
     ['--no-wait', {}],
     ['--wait=20ms', {}],
     ['--wait=0s', {}],
-    ['--no-wait', { ZKD_WAIT: '1h' }],
+    ['--no-wait', { ZKD_LOCK_WAIT: '1h' }],
     ['--wait=20ms', { ZKD_NO_WAIT: 'no' }],
-    ['--own-exit-base=0', { ZKD_WAIT: '20ms' }],
-    ['--own-exit-base=0', { ZKD_WAIT: 'off' }],
+    ['--own-exit-base=0', { ZKD_LOCK_WAIT: '20ms' }],
+    ['--own-exit-base=0', { ZKD_LOCK_WAIT: '0' }],
     ['--own-exit-base=0', { ZKD_NO_WAIT: '1' }],
   ])('causes exit code 7 with %s and %j', async (flag, env) => {
     await hold();
     const { exitCode, stdout, stderr } = await run([flag, '--result', result, '--', 'false'], { env });
     expect({ exitCode, stdout }).toEqual({ exitCode: 7, stdout: '' });
-    const isWaitedFor = flag === '--wait=20ms' || ('ZKD_WAIT' in env && env.ZKD_WAIT === '20ms');
+    const isWaitedFor = flag === '--wait=20ms' || ('ZKD_LOCK_WAIT' in env && env.ZKD_LOCK_WAIT === '20ms');
     const waiting = `Waiting for "${PATH}": held by "10.0.0.1", 1 ahead in the queue ${ON_TARGET}\n`;
     const timeout = `${waiting}\
 Error: "${PATH}" is held by "10.0.0.1", and the wait timed out
@@ -282,7 +282,7 @@ ${ownCodeLine(7)}`;
   it('is shared by readers, and by as many holders as there are permits', async () => {
     await hold('__READ__');
     expect((await run(['--mode', 'read', '--no-wait', '--', 'true'], { env: { ZKD_PERMITS: '3' } })).exitCode).toBe(0);
-    expect((await run(['--no-wait', '--', 'true'], { env: { ZKD_MODE: 'write' } })).exitCode).toBe(7);
+    expect((await run(['--no-wait', '--', 'true'], { env: { ZKD_LOCK_MODE: 'write' } })).exitCode).toBe(7);
     const lease = (permits: string) => world.run('lock:run', ['/sem', '--permits', permits, '--no-wait', '--', 'true']);
     expect((await lease('1')).exitCode).toBe(0);
     await enqueue(await world.client('worker-2'), '/sem/leases', 'lease-');

@@ -48,7 +48,7 @@ describe('znode find --delete', () => {
     ['without a path', '--name a', {}],
     ['without a condition', '/j --depth 1', {}],
     ['with an empty pattern', '/j --name ', {}],
-    ['with a condition from a variable', '/j', { ZKD_NAME: 'a' }],
+    ['with a condition from a variable', '/j', { ZKD_DATA: 'a' }],
     ['with another condition from a variable', '/j --name a', { ZKD_KIND: 'persistent' }],
     ['with a variable of the topic', '/j --min-size 0', { ZKD_ZNODE_NAME: 'a' }],
     ['with a depth from a variable', '/j --name a', { ZKD_DEPTH: '1' }],
@@ -57,9 +57,9 @@ describe('znode find --delete', () => {
     expect(await find(`--delete --yes ${line}`, { env })).toMatchObject({ exitCode: 2, sessions: [] });
   });
 
-  it('keeps a match with other children and exits with 9, unless --recursive is on the command line', async () => {
+  it('keeps a match with other children and exits with 9, unless --recursive is given', async () => {
     world.znodes.putAll(['/j/test1/a/test3', '/j/test2', '/j/other']);
-    const { exitCode, stderr } = await find('/j --name ^test --delete --yes', { env: { ZKD_RECURSIVE: '1' } });
+    const { exitCode, stderr } = await find('/j --name ^test --delete --yes');
     expect([exitCode, stderr]).toEqual([9, expect.stringContaining('--recursive')]);
     expect(remaining()).toEqual(['/j', '/j/other', '/j/test1', '/j/test1/a']);
     expect((await find('/j --name ^test --depth 1 --delete --yes -r')).exitCode).toBe(0);

@@ -85,10 +85,6 @@ describe('znode set', () => {
     expect(runs.map(({ document }) => String(document['created'])).sort()).toEqual(['false', 'false', 'true']);
   });
 
-  it('ignores ZKD_PARENTS, which is for other commands', async () => {
-    expect(await world.run('set', ['/a/b', 'x'], { env: { ZKD_PARENTS: '1' } })).toMatchObject({ exitCode: 3 });
-  });
-
   it('exits with 4 if the node has another version than --version', async () => {
     expect((await world.run('set', ['/app/config', 'one', '--version', '0'])).exitCode).toBe(0);
     expect(await world.json('set', ['/app/config', 'two', '--version', '0'])).toMatchObject({

@@ -44,16 +44,20 @@ interface GitLabJob {
   readonly script: readonly string[];
 }
 
+/** One scenario is enough to test a recipe. */
+const shortenDrill = (script: string): string =>
+  script.replace('cluster drill', 'cluster drill --scenario kill-leader');
+
 function addDrillOnGitHub(): Recipe {
   const { steps } = parseGitHubJob('upload-artifact');
   const drillSteps = parse(findCodeBlock(DRILLS, 'run: ')) as GitHubJob['steps'];
-  return { script: toScript({ steps: [...steps, ...drillSteps] }) };
+  return { script: shortenDrill(toScript({ steps: [...steps, ...drillSteps] })) };
 }
 
 function addDrillOnGitLab(): Recipe {
   const { test } = parse(findCodeBlock(GUIDE, 'docker:dind')) as { test: GitLabJob };
   const drill = parse(findCodeBlock(DRILLS, 'script:')) as GitLabJob;
-  return { script: [...test.script, ...drill.script].join('\n') };
+  return { script: shortenDrill([...test.script, ...drill.script].join('\n')) };
 }
 
 /** Creates the network and mounts the socket, as GitHub's runner does for a job in a container. */
@@ -113,7 +117,7 @@ describe.each(Object.entries(RECIPES))('a job that %s', (_, prepare) => {
     runner.startJob({ ...(await prepare()), programs: PROGRAMS, env });
 
   it('does not meet another job, and needs no name server', async () => {
-    const env: JobRequest['env'] = isSoak ? { AFTER_TEST: 'failover', ZKD_SCENARIO: 'kill-leader' } : { ZKD_SIZE: '1' };
+    const env: JobRequest['env'] = isSoak ? { AFTER_TEST: 'failover' } : { ZKD_SIZE: '1' };
     const jobs = await Promise.all([start(env), start(env)]);
     await Promise.all(jobs.map((job) => job.waitForFile('testing')));
     for (const job of jobs) {

@@ -370,7 +370,7 @@ describe('containers run --wait', () => {
 describe('the examples in the help', () => {
   const examples = examplesOf('containers:run');
   let name = '';
-  const typing = useExampleRunner(() => ({ ZKD_CLUSTER: cluster.name, ZKD_NAME: name }));
+  const typing = useExampleRunner(() => ({ ZKD_CLUSTER: cluster.name, ZKD_CONTAINERS_NAME: name }));
 
   it.each(examples)('%s', async (text) => {
     name = named(`example-${examples.indexOf(text)}`);

@@ -100,7 +100,7 @@ it('the examples do no work while another client holds the lock', async () => {
   const holders = ['/locks/deploy', '/locks/backup'].map((path) => typing.start(`zkd lock hold ${path}`));
   await Promise.all([reaches(1, '/locks/deploy'), reaches(1, '/locks/backup')]);
   const [inScript = '', forScript = ''] = examplesOf('lock:hold');
-  const script = await typing.type(`set -e; export ZKD_WAIT=1s; ${inScript}; echo unprotected`);
+  const script = await typing.type(`set -e; export ZKD_LOCK_WAIT=1s; ${inScript}; echo unprotected`);
   expect(script.exitCode, script.output).toBe(1);
   expect(script.output).not.toContain('unprotected');
   for (const example of [forScript, examplesOf('lock:run')[1] ?? ''])

@@ -273,7 +273,7 @@ describe('the web UI', () => {
   });
 
   it('warns about a dead replica like containers ls, also if no other is left', async () => {
-    const env = { ZKD_CLUSTER: cluster.name, ZKD_ROOT: '/dead' };
+    const env = { ZKD_CLUSTER: cluster.name, ZKD_CONTAINERS_ROOT: '/dead' };
     const run = async (...args: string[]) => {
       const result = await zkd(['containers', ...args], { env });
       expect(result).toMatchObject({ exitCode: 0 });

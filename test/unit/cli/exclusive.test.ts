@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import { dropExcludedVariables } from '../../../src/cli/input/excluded-variables.js';
 
 const flags = {
-  wait: { env: 'ZKD_WAIT', exclusive: ['no-wait'] },
+  wait: { env: 'ZKD_LOCK_WAIT', exclusive: ['no-wait'] },
   'no-wait': { env: 'ZKD_NO_WAIT' },
-  mode: { env: 'ZKD_MODE', exclusive: ['permits'] },
+  mode: { env: 'ZKD_LOCK_MODE', exclusive: ['permits'] },
   permits: { env: 'ZKD_PERMITS' },
 };
 /** Returns the flags that keep their variables. */

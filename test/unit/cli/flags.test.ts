@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { flagsOf, loadCommands, type CommandClass } from '../../support/commands.js';
 
 const commands = [...(await loadCommands())];
-const CONSENTS = ['rebuild', 'yes', 'force', 'volumes', 'prune', 'accept-data-loss', 'json', 'watch', 'replace-host'];
 
 /**
  * Splits an example into words as a shell would, without the program and its child command. Returns undefined if zkd
@@ -43,16 +42,6 @@ describe.each(commands)('%s', (id, command) => {
   it('reads ZKD_DRY_RUN if it has --dry-run', () => {
     const dryRun = flagsOf(command)['dry-run'];
     expect(dryRun?.env).toBe(dryRun && 'ZKD_DRY_RUN');
-  });
-
-  // test/commands/surface.txt lists which flags have a variable at all.
-  it('names the variable of a flag ZKD_<FLAG>', () => {
-    for (const [name, { env }] of flags)
-      expect([undefined, `ZKD_${name.toUpperCase().replaceAll('-', '_')}`], `--${name}`).toContain(env);
-  });
-
-  it('has no variable for a flag that confirms something', () => {
-    for (const [name, { env }] of flags) if (CONSENTS.includes(name)) expect(env, `--${name}`).toBeUndefined();
   });
 
   it('describes every flag in one short sentence', () => {

@@ -7,20 +7,14 @@ import { repeatedValues } from '../common/repeated.js';
 const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const;
 const PIPE_PATH = /^\/(dev\/stdin$|dev\/fd\/|proc\/self\/fd\/)/;
 
-/**
- * Returns the `--from-*` flags. `variables` names the flags' environment variables. Only commands that already had
- * these variables in a released version pass it.
- */
-export const locationFlags = (variables: { readonly dir?: string; readonly volume?: string } = {}) => ({
+export const locationFlags = {
   'from-dir': string({
     ...REPEATABLE,
-    ...(variables.dir && { env: variables.dir }),
     helpValue: 'DIR',
     summary: "Read a server's files from this folder. If its logs are elsewhere, pass a second --from-* flag.",
   }),
   'from-volume': string({
     ...REPEATABLE,
-    ...(variables.volume && { env: variables.volume }),
     helpValue: 'VOLUME[:PATH]',
     summary: "Read a server's files from this volume.",
   }),
@@ -29,9 +23,9 @@ export const locationFlags = (variables: { readonly dir?: string; readonly volum
     helpValue: 'NAME[:PATH]',
     summary: "Read a server's files from this container. Of several servers, zkd uses the best.",
   }),
-});
+};
 
-export const LOCATION_FLAGS = Object.keys(locationFlags());
+export const LOCATION_FLAGS = Object.keys(locationFlags);
 
 /** The flags of commands that read their ensemble's files by default, but can read other files instead. */
 export const filesFlags = {
@@ -40,7 +34,7 @@ export const filesFlags = {
     summary: "Read a backup instead of the ensemble's files.",
     exclusive: LOCATION_FLAGS,
   }),
-  ...advanced(locationFlags()),
+  ...advanced(locationFlags),
 };
 
 type LocationFlagValues = {

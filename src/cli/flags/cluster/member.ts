@@ -19,7 +19,6 @@ async function parseMember(input: string, _context: unknown, flag: { readonly na
 /** Selects any number of members. Without the flag, all are selected. */
 export const membersFlag = {
   member: custom<number>({
-    env: 'ZKD_MEMBER',
     multiple: true,
     multipleNonGreedy: true,
     parse: parseMember,
@@ -30,10 +29,9 @@ export const membersFlag = {
 
 /** Selects one member. */
 export const memberFlag = (summary: string) => ({
-  member: custom<number>({ env: 'ZKD_MEMBER', parse: parseMember, helpValue: 'ID', summary })(),
+  member: custom<number>({ parse: parseMember, helpValue: 'ID', summary })(),
 });
 
-/** This flag has no variable, because it discards a member's data. */
 export const rebuildFlag = {
   rebuild: custom<number>({
     multiple: true,
@@ -65,7 +63,7 @@ async function parseSource(input: string, context: unknown, flag: { readonly nam
   return { fromMember: await parseMember(server, context, flag), fromBranch: selector };
 }
 
-/** Names the source of a recovery. This flag has no variable, because it discards the data of the other members. */
+/** Names the source of a recovery. */
 export const fromMemberFlag = (dependsOn: string[] = []) => ({
   'from-member': custom<NamedSource>({
     parse: parseSource,

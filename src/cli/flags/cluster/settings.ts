@@ -18,10 +18,9 @@ import { repeatedValues } from '../common/repeated.js';
 
 /** Returns the flag of a setting. It is advanced unless the setting has one of the `describedTiers`. */
 function flagOf(key: keyof Settings, describedTiers: readonly HelpTier[]): object {
-  const { flag, help, isRepeated, hasNoVariable, parse } = SETTINGS[key];
-  const env = `ZKD_${flag.toUpperCase().replaceAll('-', '_')}`;
+  const { help, isRepeated, variable, parse } = SETTINGS[key];
   const isDescribed = describedTiers.includes(help.tier);
-  const common = { ...(!hasNoVariable && { env }), ...(!isDescribed && { helpGroup: ADVANCED_GROUP }) };
+  const common = { env: variable, ...(!isDescribed && { helpGroup: ADVANCED_GROUP }) };
   if (help.value === undefined) return boolean({ ...common, summary: help.summary, allowNo: true });
   const option = {
     ...common,

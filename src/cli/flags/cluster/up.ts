@@ -14,7 +14,7 @@ export const upFlags = {
   ...settingFlags(),
   file: string({
     char: 'f',
-    env: 'ZKD_FILE',
+    env: 'ZKD_CLUSTER_FILE',
     helpValue: 'zkd.yaml|-',
     summary: 'Read settings from a file or stdin. Flags and variables override them.',
   }),

@@ -11,7 +11,6 @@ export const execFlags = (defaultUser: string) => ({
   }),
   user: string({
     char: 'u',
-    env: 'ZKD_USER',
     helpValue: 'USER[:GROUP]',
     summary: `User to run as. [default: ${defaultUser}]`,
   }),

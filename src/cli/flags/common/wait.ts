@@ -24,7 +24,12 @@ export const probeTimeoutFlag = {
 };
 
 export const waitFlag = {
-  wait: boolean({ env: 'ZKD_WAIT', allowNo: true, default: true, summary: 'Wait until the ensemble is ready.' }),
+  wait: boolean({
+    env: 'ZKD_CLUSTER_WAIT',
+    allowNo: true,
+    default: true,
+    summary: 'Wait until the ensemble is ready.',
+  }),
 };
 
 /** Defines a flag for the number of things that have to exist. `label` names the value in an error message. */

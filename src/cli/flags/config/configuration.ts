@@ -6,7 +6,7 @@ import { parseNodePath } from '../znode/znode.js';
 
 export const configurationRootFlag = {
   root: custom({
-    env: 'ZKD_ROOT',
+    env: 'ZKD_CONFIG_ROOT',
     helpValue: 'PATH',
     default: CONFIGURATION_ROOT,
     parse: async (input) => parseRoot(input),

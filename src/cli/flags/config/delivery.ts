@@ -28,18 +28,15 @@ export const targetFlag = custom<NamedTarget>({
 
 export const deliveryFlags = {
   target: targetFlag({
-    env: 'ZKD_TARGET',
     summary: 'File to write in a container. Can be repeated.',
     exclusive: ['service'],
   }),
   service: string({
-    env: 'ZKD_SERVICE',
     helpValue: 'NAME',
     summary: 'Deliver to all instances of a service on this engine.',
     dependsOn: ['path'],
   }),
   path: custom({
-    env: 'ZKD_PATH',
     helpValue: 'PATH',
     parse: async (input) => parseFilePath(input),
     summary: 'File to write in each instance of --service.',
@@ -52,23 +49,20 @@ export const deliveryFlags = {
   }),
   format: option({
     options: KEY_FORMATS,
-    env: 'ZKD_FORMAT',
+    env: 'ZKD_CONFIG_FORMAT',
     summary: 'File format of the keys. [default: dotenv]',
   })(),
   signal: custom<NodeJS.Signals>({
-    env: 'ZKD_SIGNAL',
     helpValue: 'SIGNAL',
     parse: async (input) => parseSignal(input),
     summary: 'Send this signal to the container afterwards.',
     exclusive: ['exec', 'restart'],
   })(),
   exec: string({
-    env: 'ZKD_EXEC',
     helpValue: 'COMMAND',
     summary: 'Run this shell command in the container afterwards.',
     exclusive: ['signal', 'restart'],
   }),
-  // This flag has no variable, because ZKD_RESTART is the restart policy of new containers.
   restart: boolean({ summary: 'Restart the container afterwards.', exclusive: ['signal', 'exec'] }),
   ...advanced({
     'max-unavailable': custom<MaxUnavailable>({
@@ -78,19 +72,19 @@ export const deliveryFlags = {
       summary: 'Number or percentage of containers to update at a time. [default: 1]',
     })(),
     'health-timeout': durationFlag({
-      env: 'ZKD_HEALTH_TIMEOUT',
+      env: 'ZKD_CONFIG_HEALTH_TIMEOUT',
       default: '60s',
       label: 'Health timeout',
       summary: 'How long to wait for each container to be healthy again.',
     }),
     mode: custom<number>({
-      env: 'ZKD_MODE',
+      env: 'ZKD_CONFIG_MODE',
       helpValue: 'MODE',
       parse: async (input) => parseMode(input),
       summary: 'Permissions of the file, such as 0640. [default: unchanged]',
     })(),
     owner: custom<{ readonly uid: number; readonly gid: number }>({
-      env: 'ZKD_OWNER',
+      env: 'ZKD_CONFIG_OWNER',
       helpValue: 'UID[:GID]',
       parse: async (input) => parseOwner(input),
       summary: 'Owner of the file, as numeric IDs. [default: unchanged]',

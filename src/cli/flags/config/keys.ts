@@ -35,7 +35,6 @@ export const fileArgument = {
 /** The flag that names the application if the file does not name one. Spring's application.yml is such a file. */
 export const appFlag = {
   app: string({
-    env: 'ZKD_APP',
     summary: 'Application that all keys of the file belong to.',
     helpValue: 'NAME',
     parse: async (input) => parseKey(input),

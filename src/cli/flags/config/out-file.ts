@@ -14,33 +14,31 @@ import { parseSignal } from '../sessions/hold.js';
 import { hookTimeoutFlag } from '../common/unattended.js';
 
 export const outFileFlags = {
-  out: string({ env: 'ZKD_OUT', helpValue: 'FILE', summary: 'File to write. [default: stdout]' }),
+  out: string({ helpValue: 'FILE', summary: 'File to write. [default: stdout]' }),
   check: string({
-    env: 'ZKD_CHECK',
+    env: 'ZKD_CONFIG_CHECK',
     helpValue: 'COMMAND',
     summary: 'Shell command that validates the new file, $ZKD_RENDERED.',
   }),
   exec: string({
-    env: 'ZKD_EXEC',
     helpValue: 'COMMAND',
     summary: 'Shell command to run after the file has changed.',
   }),
   ...advanced({
     mode: custom<number>({
-      env: 'ZKD_MODE',
+      env: 'ZKD_CONFIG_MODE',
       helpValue: 'MODE',
       parse: async (input) => parseMode(input),
       summary: 'Permissions of the file, such as 0640. [default: unchanged, or 0600 for a new file]',
     })(),
-    owner: string({ env: 'ZKD_OWNER', helpValue: 'USER[:GROUP]', summary: 'Owner of the file.' }),
+    owner: string({ env: 'ZKD_CONFIG_OWNER', helpValue: 'USER[:GROUP]', summary: 'Owner of the file.' }),
     signal: custom<NodeJS.Signals>({
-      env: 'ZKD_SIGNAL',
       helpValue: 'SIGNAL',
       parse: async (input) => parseSignal(input),
       summary: 'Signal to send to the process in --pid-file after the file has changed.',
       exclusive: ['exec'],
     })(),
-    'pid-file': string({ env: 'ZKD_PID_FILE', helpValue: 'FILE', summary: 'File with the process ID for --signal.' }),
+    'pid-file': string({ helpValue: 'FILE', summary: 'File with the process ID for --signal.' }),
     ...hookTimeoutFlag('--check or --exec'),
   }),
 };

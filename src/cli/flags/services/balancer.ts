@@ -42,7 +42,7 @@ export const balancerFlags = {
   })(),
   mode: option({
     options: MODES,
-    env: 'ZKD_MODE',
+    env: 'ZKD_LB_MODE',
     summary: 'Balance HTTP requests or TCP connections. [default when created: http]',
   })(),
   certificate: custom({

@@ -17,12 +17,8 @@ const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const;
 const MIN_MEMORY_BYTES = 6 * MIB;
 const MAX_MEMORY_BYTES = 1024 * GIB;
 
-const healthDurationFlag = (name: string, summary: string) =>
-  durationFlag({
-    env: `ZKD_${name.toUpperCase().replaceAll('-', '_')}`,
-    dependsOn: ['health-cmd'],
-    summary,
-  });
+const healthDurationFlag = (variable: string, summary: string) =>
+  durationFlag({ env: variable, dependsOn: ['health-cmd'], summary });
 
 export const containerFlags = {
   env: string({
@@ -35,7 +31,7 @@ export const containerFlags = {
   publish: string({
     ...REPEATABLE,
     char: 'p',
-    env: 'ZKD_PUBLISH',
+    env: 'ZKD_CONTAINERS_PUBLISH',
     helpValue: '[[ADDRESS:]HOST:]PORT',
     summary: 'Publish a port, by default on 127.0.0.1. Can be repeated.',
   }),
@@ -47,14 +43,14 @@ export const containerFlags = {
     summary: 'Mount a volume or a host path. Can be repeated.',
   }),
   memory: custom<number>({
-    env: 'ZKD_MEMORY',
+    env: 'ZKD_CONTAINERS_MEMORY',
     helpValue: 'SIZE',
     parse: async (input) => parseBytes(input, 'Memory', MIN_MEMORY_BYTES, MAX_MEMORY_BYTES),
     summary: 'Memory limit, including swap.',
   })(),
   restart: option({
     options: ['no', 'unless-stopped'] as const,
-    env: 'ZKD_RESTART',
+    env: 'ZKD_CONTAINERS_RESTART',
     default: 'no',
     summary: 'Restart policy.',
   })(),
@@ -72,13 +68,13 @@ export const containerFlags = {
       summary: 'Read variables from a file, as docker run --env-file does. --env takes precedence. Can be repeated.',
     }),
     cpus: custom<number>({
-      env: 'ZKD_CPUS',
+      env: 'ZKD_CONTAINERS_CPUS',
       helpValue: 'NUMBER',
       parse: async (input) => parseDecimal(input, 'Number of CPUs', 0.01, 256),
       summary: 'CPU limit.',
     })(),
     user: string({
-      env: 'ZKD_USER',
+      env: 'ZKD_CONTAINERS_USER',
       helpValue: 'UID[:GID]',
       summary: "User to run as. [default: the image's]",
     }),
@@ -89,15 +85,15 @@ export const containerFlags = {
       summary: 'Add a label. Can be repeated.',
     }),
     'health-interval': healthDurationFlag(
-      'health-interval',
+      'ZKD_HEALTH_INTERVAL',
       "Time between two health checks. [default: the engine's, 30s]",
     ),
     'health-timeout': healthDurationFlag(
-      'health-timeout',
+      'ZKD_CONTAINERS_HEALTH_TIMEOUT',
       "Time limit of a health check. [default: the engine's, 30s]",
     ),
     'health-start-period': healthDurationFlag(
-      'health-start-period',
+      'ZKD_HEALTH_START_PERIOD',
       'Time after the start during which failed health checks are ignored.',
     ),
     'health-retries': custom<number>({

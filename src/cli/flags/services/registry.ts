@@ -8,7 +8,7 @@ import { repeatedValues } from '../common/repeated.js';
 
 export const rootFlag = {
   root: custom({
-    env: 'ZKD_ROOT',
+    env: 'ZKD_CONTAINERS_ROOT',
     helpValue: 'PATH',
     default: DEFAULT_ROOT,
     parse: async (input) => parseRoot(input),

@@ -4,30 +4,25 @@ import { boolean, custom, option } from '@oclif/core/flags';
 import { ZkdError } from '../../../errors.js';
 import { parseDurationMs, parseWholeNumber } from '../../../runtime/text/quantities.js';
 import type { ContenderKind, LockRequest } from '../../../services/recipes/index.js';
-import { parseBoolean } from '../../../runtime/text/parse-boolean.js';
 import { sessionTimeoutFlag } from '../target/session.js';
 import { durationFlag } from '../common/duration.js';
 import { advanced } from '../common/help-group.js';
 
-/** Parses `--wait`. It also accepts yes and no, because ZKD_WAIT is a boolean for other commands. */
-function parseWait(input: string): number {
-  if (/^0+(ms|s|m|h)$/.test(input)) return 0;
-  const shouldWait = parseBoolean(input);
-  if (shouldWait === undefined) return parseDurationMs(input, 'Time to wait');
-  return shouldWait ? Infinity : 0;
-}
+/** Parses `--wait`, which unlike other durations may be 0. */
+const parseWait = (input: string): number =>
+  /^0+(ms|s|m|h)?$/.test(input) ? 0 : parseDurationMs(input, 'Time to wait');
 
-export const holdFlags = {
+export const holdFlags = (waitVariable: string) => ({
   'no-wait': boolean({ env: 'ZKD_NO_WAIT', summary: 'Exit with 7 instead of waiting.' }),
   wait: custom<number>({
-    env: 'ZKD_WAIT',
+    env: waitVariable,
     helpValue: 'DURATION',
     parse: async (input) => parseWait(input),
     summary: 'Maximum time to wait. [default: no limit]',
     exclusive: ['no-wait'],
   })(),
   ...advanced(sessionTimeoutFlag({ default: '30s' })),
-};
+});
 
 export const lockFlags = {
   permits: custom<number>({
@@ -38,7 +33,7 @@ export const lockFlags = {
   })(),
   mode: option({
     options: ['read', 'write'] as const,
-    env: 'ZKD_MODE',
+    env: 'ZKD_LOCK_MODE',
     summary: 'Use a read-write lock, which readers can share.',
     exclusive: ['permits'],
   })(),
@@ -68,7 +63,7 @@ export interface HoldFlagValues {
 /** Returns how long to wait for the lock, or null for no limit. */
 export function waitMsOf({ wait, 'no-wait': noWait }: HoldFlagValues): number | null {
   if (noWait) return 0;
-  return wait === undefined || wait === Infinity ? null : wait;
+  return wait ?? null;
 }
 
 interface LockFlagValues extends HoldFlagValues {

@@ -8,7 +8,6 @@ import type { NodeKind } from '../../../zookeeper/index.js';
 import type { Explainable } from '../common/explained.js';
 import { advanced } from '../common/help-group.js';
 import { sessionIdCandidates } from '../sessions/session-id.js';
-import { withTopicVariables } from '../../input/topic-variables.js';
 import { limitFlag } from './znode.js';
 
 const KINDS = ['persistent', 'ephemeral', 'container', 'ttl'] as const;
@@ -53,13 +52,17 @@ function ageFlag(name: string, relation: 'before' | 'after') {
 }
 
 const conditionFlags = {
-  name: patternFlag({ env: 'ZKD_NAME', summary: 'Match the last part of the path.' }),
+  name: patternFlag({ env: 'ZKD_ZNODE_NAME', summary: 'Match the last part of the path.' }),
   data: patternFlag({ env: 'ZKD_DATA', summary: 'Match the data as text, after unpacking gzip or zlib.' }),
   kind: option({ options: KINDS, env: 'ZKD_KIND', summary: 'Match znodes of this kind.' })(),
   'older-than': ageFlag('older-than', 'before'),
   'newer-than': ageFlag('newer-than', 'after'),
   ...advanced({
-    owner: string({ env: 'ZKD_OWNER', helpValue: '0x...', summary: 'Match the ephemeral znodes of this session.' }),
+    owner: string({
+      env: 'ZKD_ZNODE_OWNER',
+      helpValue: '0x...',
+      summary: 'Match the ephemeral znodes of this session.',
+    }),
     'min-size': sizeFlag({ env: 'ZKD_MIN_SIZE', summary: 'Match znodes with at least this much data, such as 500k.' }),
     'max-size': sizeFlag({ env: 'ZKD_MAX_SIZE', summary: 'Match znodes with at most this much data.' }),
     'min-children': countFlag({ env: 'ZKD_MIN_CHILDREN', summary: 'Match znodes with at least N children.' }),
@@ -111,13 +114,9 @@ interface Token {
  * Throws `usage` unless the command line alone determines what `--delete` removes. A variable is rejected, not ignored:
  * otherwise `--delete` would remove more than the same search has listed.
  */
-export function checkDeletionInput(
-  flags: QueryFlagValues,
-  tokens: readonly Token[],
-  env: Readonly<Record<string, string | undefined>>,
-): void {
+export function checkDeletionInput(flags: QueryFlagValues, tokens: readonly Token[]): void {
   if (!tokens.some(({ type }) => type === 'arg')) throw new ZkdError('usage', '--delete requires an explicit PATH');
-  for (const [name, { env: variable }] of Object.entries(withTopicVariables(queryFlags, 'znode', env))) {
+  for (const [name, { env: variable }] of Object.entries(queryFlags)) {
     if (flags[name as keyof QueryFlagValues] === undefined || tokens.some(({ flag }) => flag === name)) continue;
     throw new ZkdError(
       'usage',

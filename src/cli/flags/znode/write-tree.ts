@@ -35,7 +35,6 @@ export function counterOptions(flags: CounterFlagValues): CounterOptions {
 export const writeTreeFlags = {
   mode: option({
     options: MODES,
-    env: 'ZKD_MODE',
     default: 'create',
     summary: 'Keep existing znodes (create), update them (overwrite), or also remove extra ones (mirror).',
   })(),

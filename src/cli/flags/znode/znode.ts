@@ -38,17 +38,14 @@ export const dataArgument = {
     ignoreStdin: true,
   }),
 };
-export const dataFlag = {
-  file: string({ char: 'f', env: 'ZKD_FILE', helpValue: 'FILE', summary: 'Read the data from a file.' }),
-};
+export const dataFlag = (variable: string) => ({
+  file: string({ char: 'f', env: variable, helpValue: 'FILE', summary: 'Read the data from a file.' }),
+});
 
 interface DataInput {
   readonly data: string | undefined;
   readonly file: string | undefined;
-  /**
-   * Whether `--file` is on the command line. A data argument overrides ZKD_FILE, but conflicts with an explicit
-   * `--file`.
-   */
+  /** Whether `--file` is on the command line. A data argument overrides the flag's variable, but not the flag. */
   readonly isFileExplicit: boolean;
 }
 
@@ -75,7 +72,6 @@ export async function readInput(file: string, stdin: CommandContext['stdin'], li
 /** Defines the flag for the expected version. The command fails with a conflict if the actual version differs. */
 export const versionFlag = (subject: string) => ({
   version: custom<number>({
-    env: 'ZKD_VERSION',
     helpValue: 'N',
     parse: async (input) => parseWholeNumber(input, 'Version', 0, 2 ** 31 - 1),
     summary: `Exit with 4 unless ${subject} has this version.`,
@@ -83,7 +79,7 @@ export const versionFlag = (subject: string) => ({
 });
 
 export const recursiveFlag = (summary: string) => ({
-  recursive: boolean({ char: 'R', aliases: ['r'], env: 'ZKD_RECURSIVE', summary }),
+  recursive: boolean({ char: 'R', aliases: ['r'], summary }),
 });
 
 export const decodeFlag = (summary: string) => ({ decode: boolean({ summary }) });
@@ -124,4 +120,4 @@ export const limitFlag = (name: 'depth' | 'width', minimum: number, summary: str
     summary,
   })();
 
-export const ephemeralsFlag = (summary: string) => ({ ephemerals: boolean({ env: 'ZKD_EPHEMERALS', summary }) });
+export const ephemeralsFlag = (summary: string) => ({ ephemerals: boolean({ summary }) });
