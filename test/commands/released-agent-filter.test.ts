@@ -2,17 +2,16 @@
 import { describe, expect, it } from 'vitest';
 import { hasClaimingAgent } from '../../src/services/registry/index.js';
 import { openFakeSession } from '../fakes/fake-session.js';
-import { releasesSince, type Release } from '../released/releases.js';
-import { readSample } from '../released/samples.js';
+import { releasesWith, type Release } from '../released/releases.js';
+import { readExports } from '../released/samples.js';
 import { fileOf, PATH, sync, useConfigDelivery, world } from '../support/fixtures/config-delivery.js';
 
 useConfigDelivery();
 
 interface ExportLine {
-  readonly root?: string;
-  readonly path?: string;
-  readonly data?: string;
-  readonly kind?: string;
+  readonly path: string;
+  readonly data: string;
+  readonly kind: string;
 }
 
 /** The first container matches the filter of the samples. Each of the others fails one of its values. */
@@ -27,12 +26,9 @@ const CONTAINERS = [
 async function recreateAgent(release: Release, state: 'running' | 'stopped'): Promise<void> {
   const { id: engineId } = await world.engine.identify();
   const replacements = { '00000000-0000-4000-8000-000000000001': engineId, '%2Ffiltered': '%2Fdocker' };
-  const lines = readSample(`${release}/filter-znodes.jsonl`, replacements).trim().split('\n');
-  const [header, ...nodes] = lines.map((line) => JSON.parse(line) as ExportLine);
-  for (const { path, data, kind } of nodes) {
-    if (path === undefined || (kind === 'ephemeral' && state === 'stopped')) continue;
-    const absolutePath = `${header?.root}${path}`.replace(/\/$/, '');
-    world.znodes.put(absolutePath, { data });
+  for (const line of readExports(`${release}/filter-znodes.jsonl`, replacements)) {
+    const { path, data, kind } = JSON.parse(line) as ExportLine;
+    if (kind !== 'ephemeral' || state === 'running') world.znodes.put(path, { data });
   }
 }
 
@@ -45,7 +41,7 @@ async function startContainers(): Promise<void> {
   }
 }
 
-describe.each(releasesSince('v11'))('an agent of %s', (release) => {
+describe.each(releasesWith('filter-znodes.jsonl'))('an agent of %s', (release) => {
   it.each(['running', 'stopped'] as const)('that is %s limits config sync to its filter', async (state) => {
     await recreateAgent(release, state);
     await startContainers();

@@ -10,13 +10,15 @@ import { lockLabel } from '../../src/cluster/model/names.js';
 import { readRecord } from '../../src/cluster/model/record.js';
 import { readPreviousValues } from '../../src/cluster/model/undo.js';
 import { describeCurrentProcess, isCertainlyDead } from '../../src/cluster/observe/process-owner.js';
+import { acquireServiceLease, type ServiceWork } from '../../src/services/registry/index.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { createFakeKubectl, statefulSet } from '../fakes/fake-kubectl.js';
-import { FakeZooKeeper } from '../fakes/fake-session.js';
-import { releasesSince } from '../released/releases.js';
+import { FakeZooKeeper, openFakeSession } from '../fakes/fake-session.js';
+import { isSince, releasesWith } from '../released/releases.js';
 import {
   listSampleFiles,
   ownerReplacements,
+  readExports,
   readSample,
   recreateContainer,
   recreateEnsemble,
@@ -43,64 +45,65 @@ async function createFolder(): Promise<string> {
   return folder;
 }
 
-describe.each(releasesSince('v3'))('what %s has left:', (release) => {
-  describe('the ensemble of a "cluster run -- COMMAND"', () => {
-    /** Recreates the sample, starts another run, and returns the names of the ensembles that are left. */
-    async function runAnother(words: Record<string, string>): Promise<string[]> {
-      const world = createWorld();
-      const all = { ...(await ownerReplacements(world.engine)), [SAMPLE_IMAGE]: TEST_IMAGE, ...words };
-      await recreateEnsemble(world.engine, readSample(`${release}/abandoned-run.json`, all));
-      expect(await runCommand('cluster:run', ['--size', '1', '--', 'true'], world)).toMatchObject({ exitCode: 0 });
-      return (await listClusters(world.engine)).map(({ name }) => name);
-    }
-
-    it('is removed by the next run once its owner has exited', async () => {
-      expect(await runAnother({})).toEqual([]);
-    });
-
-    it('is kept while its owner runs', async () => {
-      // The releases store the start time from /proc, and null where there is none.
-      const stat = existsSync('/proc/self/stat') ? readFileSync('/proc/self/stat', 'utf8') : undefined;
-      const startTime = stat?.replace(/.*\) /s, '').split(' ')[19];
-      const startedAt = startTime === undefined ? 'null' : `\\"${startTime}\\"`;
-      expect(await runAnother({ 99999999: String(process.pid), '\\"88888888\\"': startedAt })).toEqual(['oldrun']);
-    });
-  });
-
-  it('the owner of a killed drill counts as exited', async () => {
-    const { engine } = createWorld();
-    const { labels } = JSON.parse(readSample(`${release}/drill.json`, await ownerReplacements(engine))) as Labelled;
-    expect(await isCertainlyDead(labels[lockLabel('drill')] ?? '', await describeCurrentProcess(engine), engine)).toBe(
-      true,
-    );
-  });
-
-  it('cluster status reports a partition that it has started', async () => {
+describe.each(releasesWith('abandoned-run.json'))('the ensemble of a "cluster run -- COMMAND" of %s', (release) => {
+  /** Recreates the sample, starts another run, and returns the names of the ensembles that are left. */
+  async function runAnother(words: Record<string, string>): Promise<string[]> {
     const world = createWorld();
-    await world.up({ name: 'oldthree' });
-    const { name, labels } = JSON.parse(readSample(`${release}/partition.json`)) as Labelled;
-    const id = await world.engine.createContainer({ name, labels, image: TEST_IMAGE, network: 'none' });
-    await world.engine.startContainer(id);
-    const { stdout, stderr } = await runCommand('cluster:status', ['oldthree'], world);
-    expect(stdout + stderr).toContain('zkd cluster heal oldthree');
+    const all = { ...(await ownerReplacements(world.engine)), [SAMPLE_IMAGE]: TEST_IMAGE, ...words };
+    await recreateEnsemble(world.engine, readSample(`${release}/abandoned-run.json`, all));
+    expect(await runCommand('cluster:run', ['--size', '1', '--', 'true'], world)).toMatchObject({ exitCode: 0 });
+    return (await listClusters(world.engine)).map(({ name }) => name);
+  }
+
+  it('is removed by the next run once its owner has exited', async () => {
+    expect(await runAnother({})).toEqual([]);
   });
 
-  it('containers run keeps a container that it has created with the same flags', async () => {
-    const world = { ...createWorld(), znodes: new FakeZooKeeper() };
-    await world.up({ name: 'oldone', explicitSettings: { size: 1, clientPort: 28_121 } });
-    const { args, container } = JSON.parse(readSample(`${release}/run.json`)) as {
-      args: string[];
-      container: SampleContainer;
-    };
-    world.engine.addImage(container.image);
-    await recreateContainer(world.engine, JSON.stringify(container));
-    expect(await runJson('containers:run', args, world)).toMatchObject({
-      exitCode: 0,
-      document: { containers: [{ name: 'oldone-app', action: 'kept' }] },
-    });
+  it('is kept while its owner runs', async () => {
+    // The releases store the start time from /proc, and null where there is none.
+    const stat = existsSync('/proc/self/stat') ? readFileSync('/proc/self/stat', 'utf8') : undefined;
+    const startTime = stat?.replace(/.*\) /s, '').split(' ')[19];
+    const startedAt = startTime === undefined ? 'null' : `\\"${startTime}\\"`;
+    expect(await runAnother({ 99999999: String(process.pid), '\\"88888888\\"': startedAt })).toEqual(['oldrun']);
   });
+});
 
-  it('cluster trace reads its log export, and a new export replaces it', async () => {
+it.each(releasesWith('drill.json'))('the owner of a killed drill of %s counts as exited', async (release) => {
+  const { engine } = createWorld();
+  const { labels } = JSON.parse(readSample(`${release}/drill.json`, await ownerReplacements(engine))) as Labelled;
+  expect(await isCertainlyDead(labels[lockLabel('drill')] ?? '', await describeCurrentProcess(engine), engine)).toBe(
+    true,
+  );
+});
+
+it.each(releasesWith('partition.json'))('cluster status reports a partition that %s has started', async (release) => {
+  const world = createWorld();
+  await world.up({ name: 'oldthree' });
+  const { name, labels } = JSON.parse(readSample(`${release}/partition.json`)) as Labelled;
+  const id = await world.engine.createContainer({ name, labels, image: TEST_IMAGE, network: 'none' });
+  await world.engine.startContainer(id);
+  const { stdout, stderr } = await runCommand('cluster:status', ['oldthree'], world);
+  expect(stdout + stderr).toContain('zkd cluster heal oldthree');
+});
+
+it.each(releasesWith('run.json'))('containers run keeps a container of %s with the same flags', async (release) => {
+  const world = { ...createWorld(), znodes: new FakeZooKeeper() };
+  await world.up({ name: 'oldone', explicitSettings: { size: 1, clientPort: 28_121 } });
+  const { args, container } = JSON.parse(readSample(`${release}/run.json`)) as {
+    args: string[];
+    container: SampleContainer;
+  };
+  world.engine.addImage(container.image);
+  await recreateContainer(world.engine, JSON.stringify(container));
+  expect(await runJson('containers:run', args, world)).toMatchObject({
+    exitCode: 0,
+    document: { containers: [{ name: 'oldone-app', action: 'kept' }] },
+  });
+});
+
+it.each(releasesWith('logs.json.gz'))(
+  'cluster trace reads a log export of %s, and a new one replaces it',
+  async (release) => {
     const folder = await createFolder();
     await recreateFolder(folder, readSample(`${release}/logs.json.gz`));
     const world = createWorld();
@@ -114,10 +117,10 @@ describe.each(releasesSince('v3'))('what %s has left:', (release) => {
     expect(events).toContainEqual(expect.objectContaining({ kind: 'broadcast' }));
     await world.up();
     expect(await runCommand('cluster:logs', ['zk', '--export', folder], world)).toMatchObject({ exitCode: 0 });
-  });
-});
+  },
+);
 
-describe.each(releasesSince('v4'))('the remotes file of %s', (release) => {
+describe.each(releasesWith('remotes.json'))('the remotes file of %s', (release) => {
   it('keeps every setting when a remote is added', async () => {
     const { store, run, listed } = await createRemoteWorld();
     await store(readSample(`${release}/remotes.json`));
@@ -148,7 +151,7 @@ describe.each(releasesSince('v4'))('the remotes file of %s', (release) => {
   });
 });
 
-describe.each(releasesSince('v5'))('the file of platform remotes of %s', (release) => {
+describe.each(releasesWith('platform-remotes.json'))('the file of platform remotes of %s', (release) => {
   async function createWorldWithSample() {
     const world = await createRemoteWorld();
     await world.store('');
@@ -176,6 +179,15 @@ describe.each(releasesSince('v5'))('the file of platform remotes of %s', (releas
     ]);
   });
 
+  if (isSince(release, 'v6'))
+    it('keeps the configuration file of the servers when a remote is added', async () => {
+      const { run, listed } = await createWorldWithSample();
+      expect(await run('remote:add', 'new --connect zk.example --exec-via %h')).toMatchObject({ exitCode: 0 });
+      expect(await listed()).toContainEqual(
+        expect.objectContaining({ name: 'vms', serverConfig: '/etc/zookeeper/%p.cfg' }),
+      );
+    });
+
   it('selects the pods of a remote in its own context, and keeps it protected', async () => {
     const { run } = await createWorldWithSample();
     const containers = [{ name: 'zookeeper', ports: [{ name: 'client', containerPort: 2181 }] }];
@@ -190,8 +202,9 @@ describe.each(releasesSince('v5'))('the file of platform remotes of %s', (releas
   });
 });
 
-describe.each(releasesSince('v5'))('the files that %s has written:', (release) => {
-  it('--keep keeps a marked backup, for the reason in its marker', async () => {
+it.each(releasesWith('kept-backup'))(
+  '--keep keeps a marked backup of %s, for the reason in its marker',
+  async (release) => {
     const folder = await createFolder();
     for (const file of listSampleFiles(`${release}/kept-backup`))
       await copyFile(file, join(folder, basename(file).replace('oldrecovered', 'zk')));
@@ -203,17 +216,23 @@ describe.each(releasesSince('v5'))('the files that %s has written:', (release) =
       document: { removed: [], kept: [{ reason }] },
     });
     expect(await readdir(folder)).toEqual(expect.arrayContaining(before));
-  });
+  },
+);
 
-  it('a backup of an external server names its origin', async () => {
+it.each(releasesWith('external-backup'))(
+  'a backup that %s made of an external server names its origin',
+  async (release) => {
     const files = listSampleFiles(`${release}/external-backup`);
     expect(await runJson('cluster:backup:inspect', files, createWorld())).toMatchObject({
       exitCode: 0,
       document: { backup: { external: { server: '127.0.0.1:28211', userZnodes: 1 } } },
     });
-  });
+  },
+);
 
-  it('a check of the files is remembered until it is due, also after a check of another ensemble', async () => {
+it.each(releasesWith('file-checks.json'))(
+  'a file check of %s is kept until it is due, also after another',
+  async (release) => {
     const sample = readSample(`${release}/file-checks.json`);
     const [[ensemble, check]] = Object.entries(JSON.parse(sample) as object) as [[string, CleanCheck]];
     const folder = await createFolder();
@@ -227,30 +246,33 @@ describe.each(releasesSince('v5'))('the files that %s has written:', (release) =
     expect(findCleanCheck(ensemble)).toEqual(check);
     vi.setSystemTime(check.dueAtMs);
     expect(findCleanCheck(ensemble)).toBeUndefined();
-  });
-});
+  },
+);
 
-it.each(releasesSince('v2'))('a backup of %s shows the defaults of settings that were added later', async (release) => {
-  expect(
-    await runJson('cluster:backup:inspect', [samplePath(`${release}/backup.tar.gz`)], createWorld()),
-  ).toMatchObject({
-    exitCode: 0,
-    document: { backup: { settings: { tickTimeMs: 500, secure: false, alias: [], adminPort: null, volume: [] } } },
-  });
-});
+it.each(releasesWith('backup.tar.gz'))(
+  'a backup of %s shows the defaults of settings that were added later',
+  async (release) => {
+    expect(
+      await runJson('cluster:backup:inspect', [samplePath(`${release}/backup.tar.gz`)], createWorld()),
+    ).toMatchObject({
+      exitCode: 0,
+      document: { backup: { settings: { tickTimeMs: 500, secure: false, alias: [], adminPort: null, volume: [] } } },
+    });
+  },
+);
 
-describe.each(releasesSince('v6'))('the remotes of %s', (release) => {
-  async function createWorldWith(file: string) {
+describe.each(releasesWith('login-remotes.json'))('the remotes with logins of %s', (release) => {
+  async function createWorldWithLogins() {
     const world = await createRemoteWorld();
     await world.store('');
     await writeFile('client.properties', 'zookeeper.server.principal=zk/from-file\n');
-    const sample = readSample(`${release}/${file}`, { '/folder-of-the-remotes': world.folder });
-    await writeFile(join(world.folder, 'zkd', file), sample);
+    const sample = readSample(`${release}/login-remotes.json`, { '/folder-of-the-remotes': world.folder });
+    await writeFile(join(world.folder, 'zkd/login-remotes.json'), sample);
     return world;
   }
 
   it('keep their logins when a remote is added', async () => {
-    const { run, listed, folder } = await createWorldWith('login-remotes.json');
+    const { run, listed, folder } = await createWorldWithLogins();
     expect(await run('remote:add', 'new --connect zk.example --kerberos')).toMatchObject({ exitCode: 0 });
     expect(await listed()).toMatchObject([
       { name: 'hadoop', kerberos: true, serverPrincipal: 'zk/%h@EXAMPLE.COM', protected: false },
@@ -263,21 +285,13 @@ describe.each(releasesSince('v6'))('the remotes of %s', (release) => {
     ['hadoop', 'zk/%h@EXAMPLE.COM'],
     ['solr', 'zk/from-file'],
   ])('log in to %s with Kerberos and the principal %s', async (name, serverPrincipal) => {
-    const { run } = await createWorldWith('login-remotes.json');
+    const { run } = await createWorldWithLogins();
     const { sessions } = await run('znode:ls', `/ --cluster ${name}`);
     expect(sessions).toMatchObject([{ auth: [{ kerberos: { serverPrincipal } }] }]);
   });
-
-  it('keep the configuration file of their servers when a remote is added', async () => {
-    const { run, listed } = await createWorldWith('platform-remotes.json');
-    expect(await run('remote:add', 'new --connect zk.example --exec-via %h')).toMatchObject({ exitCode: 0 });
-    expect(await listed()).toContainEqual(
-      expect.objectContaining({ name: 'vms', serverConfig: '/etc/zookeeper/%p.cfg' }),
-    );
-  });
 });
 
-describe.each(releasesSince('v6'))('an unconfirmed backup of %s', (release) => {
+describe.each(releasesWith('unconfirmed-backup'))('an unconfirmed backup of %s', (release) => {
   const [file = ''] = listSampleFiles(`${release}/unconfirmed-backup`);
 
   it('is intact, and still counts as unconfirmed', async () => {
@@ -311,44 +325,53 @@ describe.each(releasesSince('v6'))('an unconfirmed backup of %s', (release) => {
   });
 });
 
-it.each(releasesSince('v6'))('a member that %s has changed has the previous settings for an undo', (release) => {
-  const { containers } = JSON.parse(readSample(`${release}/changed-ensemble.json`)) as { containers: Labelled[] };
-  const previous = containers.map(({ labels }) => {
-    const record = readRecord(labels);
-    return record && readPreviousValues(labels, record);
-  });
-  expect(previous).toEqual([{ heap: '64m', 'set snapCount': '' }]);
-});
+it.each(releasesWith('changed-ensemble.json', 'v6'))(
+  'a member that %s has changed has the previous settings for an undo',
+  (release) => {
+    const { containers } = JSON.parse(readSample(`${release}/changed-ensemble.json`)) as { containers: Labelled[] };
+    const previous = containers.map(({ labels }) => {
+      const record = readRecord(labels);
+      return record && readPreviousValues(labels, record);
+    });
+    expect(previous).toEqual([{ heap: '64m', 'set snapCount': '' }]);
+  },
+);
 
-it.each(releasesSince('v7'))('a backup of %s names the secret settings that it omits', async (release) => {
-  const file = samplePath(`${release}/private-backup.tar.gz`);
-  expect(await runJson('cluster:backup:inspect', [file], createWorld())).toMatchObject({
-    exitCode: 0,
-    document: {
-      backup: {
-        omittedSettings: ['--set ssl.keyStore.password', '--java-options -Dmetrics.password'],
-        settings: { set: { snapCount: '20000' }, javaOptions: '-Dmetrics.name=plain' },
+it.each(releasesWith('private-backup.tar.gz'))(
+  'a backup of %s names the secret settings that it omits',
+  async (release) => {
+    const file = samplePath(`${release}/private-backup.tar.gz`);
+    expect(await runJson('cluster:backup:inspect', [file], createWorld())).toMatchObject({
+      exitCode: 0,
+      document: {
+        backup: {
+          omittedSettings: ['--set ssl.keyStore.password', '--java-options -Dmetrics.password'],
+          settings: { set: { snapCount: '20000' }, javaOptions: '-Dmetrics.name=plain' },
+        },
       },
-    },
-  });
-});
+    });
+  },
+);
 
-it.each(releasesSince('v9'))('containers run replaces what a "cluster run" of %s has left', async (release) => {
-  const world = { ...createWorld(), znodes: new FakeZooKeeper() };
-  await world.up();
-  const { args, container } = JSON.parse(readSample(`${release}/temporary-service.json`)) as {
-    args: string[];
-    container: SampleContainer;
-  };
-  world.engine.addImage(container.image);
-  // Its network was removed with the ensemble.
-  const id = await recreateContainer(world.engine, JSON.stringify({ ...container, network: 'none' }));
-  expect(await runCommand('containers:run', args, world)).toMatchObject({ exitCode: 0 });
-  expect(await world.engine.findContainer(id)).toBeUndefined();
-  expect(await world.engine.findContainer(container.name)).toMatchObject({ state: 'running' });
-});
+it.each(releasesWith('temporary-service.json'))(
+  'containers run replaces what a "cluster run" of %s has left',
+  async (release) => {
+    const world = { ...createWorld(), znodes: new FakeZooKeeper() };
+    await world.up();
+    const { args, container } = JSON.parse(readSample(`${release}/temporary-service.json`)) as {
+      args: string[];
+      container: SampleContainer;
+    };
+    world.engine.addImage(container.image);
+    // Its network was removed with the ensemble.
+    const id = await recreateContainer(world.engine, JSON.stringify({ ...container, network: 'none' }));
+    expect(await runCommand('containers:run', args, world)).toMatchObject({ exitCode: 0 });
+    expect(await world.engine.findContainer(id)).toBeUndefined();
+    expect(await world.engine.findContainer(container.name)).toMatchObject({ state: 'running' });
+  },
+);
 
-describe.each(releasesSince('v10'))('a remote with --docker of %s', (release) => {
+describe.each(releasesWith('versioned-remotes.json'))('a remote with --docker of %s', (release) => {
   async function createWorldWithRemotes() {
     const world = await createTargetWorld();
     const sample = readSample(`${release}/versioned-remotes.json`, { '/folder-of-the-remotes': world.folder });
@@ -374,13 +397,42 @@ describe.each(releasesSince('v10'))('a remote with --docker of %s', (release) =>
   });
 });
 
-it.each(releasesSince('v10'))('a container that %s has run through a remote keeps its owner', async (release) => {
-  const { engine } = createWorld();
-  const container = JSON.parse(readSample(`${release}/remote-run.json`)) as SampleContainer;
-  engine.addImage(container.image);
-  await recreateContainer(engine, JSON.stringify({ ...container, network: 'none' }));
-  // Its servers are gone, so only the label can name them.
-  const found = await engine.findContainer(container.name);
-  expect(found && ownerOf(found, { cluster: 'other', neighbours: [] })).toMatchObject({ cluster: 'oldone' });
-  expect(container.labels[APP_LABEL.remote]).toBe('staging');
+it.each(releasesWith('remote-run.json'))(
+  'a container that %s has run through a remote keeps its owner',
+  async (release) => {
+    const { engine } = createWorld();
+    const container = JSON.parse(readSample(`${release}/remote-run.json`)) as SampleContainer;
+    engine.addImage(container.image);
+    await recreateContainer(engine, JSON.stringify({ ...container, network: 'none' }));
+    // Its servers are gone, so only the label can name them.
+    const found = await engine.findContainer(container.name);
+    expect(found && ownerOf(found, { cluster: 'other', neighbours: [] })).toMatchObject({ cluster: 'oldone' });
+    expect(container.labels[APP_LABEL.remote]).toBe('staging');
+  },
+);
+
+it.each(releasesWith('service-lease-znodes.jsonl'))('a delivery of %s holds up only a rollout', async (release) => {
+  const znodes = new FakeZooKeeper();
+  for (const line of readExports(`${release}/service-lease-znodes.jsonl`)) {
+    const { path, data } = JSON.parse(line) as { path: string; data: string };
+    // The sequence counter of a new parent starts over.
+    znodes.put(path.replace(/turn-\d+$/, 'turn-0000000000'), { data });
+  }
+
+  /** Returns the process for which this work has to wait, if there is one. */
+  async function findHolder(work: ServiceWork['work']): Promise<string | undefined> {
+    const session = await openFakeSession(znodes);
+    const request = { engineId: '00000000-0000-4000-8000-000000000001', service: 'paint', work };
+    const holder = await new Promise<string | undefined>((resolve, reject) => {
+      acquireServiceLease(session, request, new AbortController().signal, resolve).then(
+        () => resolve(undefined),
+        reject,
+      );
+    });
+    await session.close();
+    return holder;
+  }
+
+  expect(await findHolder('removal')).toBeUndefined();
+  expect(await findHolder('rollout')).toContain('process 99999999');
 });

@@ -1,9 +1,11 @@
 /**
  * Runs the functions with which the released runbooks call zkd, in a real bash. The current commands answer them on
- * fakes. test/e2e/cluster/released-runbook.test.ts runs a complete script. Samples: test/released.
+ * fakes. test/e2e/cluster/released-runbook.test.ts runs a complete script. What killed runbooks have left is data, so
+ * it is also tested for releases whose scripts are not kept. Samples: test/released.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -15,8 +17,14 @@ import { asShellWord } from '../../src/runtime/text/encode-text.js';
 import type { Address, RoundTrip, ServerProbe } from '../../src/zookeeper/index.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { createFakeKubectl, notFound } from '../fakes/fake-kubectl.js';
-import { releasesSince } from '../released/releases.js';
-import { readRunbook, recreateRestoreSources, RUNBOOKS } from '../released/runbook-sample.js';
+import { releasesWith } from '../released/releases.js';
+import {
+  readInterruptedRunbook,
+  readRunbook,
+  recreateRestoreSources,
+  recreateWorkFolder,
+  RUNBOOKS,
+} from '../released/runbook-sample.js';
 import { readSample } from '../released/samples.js';
 import { loadCommand } from '../support/commands.js';
 import { runCommand } from '../support/run-command.js';
@@ -44,7 +52,6 @@ const HOSTS = ['zk1', 'zk2', 'zk3'];
 
 /** The functions that call zkd. `wait_until_serving` only shows the output to the operator. */
 const CALLERS = ['wait_until_serving', 'verify', 'check_remote', 'list_serving', 'check_with_zkd', 'prepare_data'];
-const CALLERS_OF_V6 = ['check_with_zkd', 'prepare_data', 'verify'];
 
 /**
  * Sends each call of zkd to the test, which leaves the output in files and replies with the exit code. The script
@@ -114,7 +121,7 @@ function createProbe(zxid: bigint, queried = new Set<string>()): ServerProbe {
   return Object.assign(readStatus, { roundTrip });
 }
 
-describe.each(releasesSince('v6').flatMap((release) => RUNBOOKS.map((name) => [release, name] as const)))(
+describe.each(releasesWith('runbooks').flatMap((release) => RUNBOOKS.map((name) => [release, name] as const)))(
   'the runbook of %s for %s',
   (release, name) => {
     let script: string;
@@ -157,7 +164,7 @@ describe.each(releasesSince('v6').flatMap((release) => RUNBOOKS.map((name) => [r
       const callers = functions
         .filter((code) => /\bzkd (cluster|remote ls) /.test(code))
         .map((code) => /^\w+/.exec(code)?.[0]);
-      expect(callers).toEqual(release === 'v6' ? CALLERS_OF_V6 : CALLERS);
+      expect(callers).toEqual(CALLERS);
     });
 
     it('continues after step 1 if the servers have no quorum', async () => {
@@ -211,7 +218,7 @@ describe.each(releasesSince('v6').flatMap((release) => RUNBOOKS.map((name) => [r
   },
 );
 
-describe.each(releasesSince('v7'))('a runbook of %s', (release) => {
+describe.each(releasesWith('runbooks'))('a runbook of %s', (release) => {
   const respond: Responder = (id, argv) => servers.run(id, argv);
   const readScript = (): string => readRunbook(release, 'remote-rescue', servers.folder);
 
@@ -253,19 +260,36 @@ describe.each(releasesSince('v7'))('a runbook of %s', (release) => {
       advise_on_old_files`;
     const { exitCode, stdout, stderr } = await evaluate(readScript(), code, respond);
     expect(exitCode, stderr).toBe(0);
-    const advice =
-      release === 'v7' ? /^Keep .*\n.*\nloss: .*\nto list them: zkd /m : /^Keep .*\n.*\n {2}zkd znode history /m;
-    expect(stdout).toMatch(advice);
+    expect(stdout).toMatch(/^Keep .*\n.*\n {2}zkd znode history /m);
   });
 });
 
-it.each(releasesSince('v8'))(
+it.each(releasesWith('interrupted-runbook.json'))(
+  'unpack reads the copies in the folder that a killed runbook of %s has left',
+  async (release) => {
+    const work = await recreateWorkFolder(release, servers.folder);
+    const copies = [1, 2, 3].map((id) => join(work, 'stopped', `oldplain-${id}`));
+    // The copies of 0.5.0 do not tell the ids of their servers.
+    expect(copies.filter((copy) => existsSync(join(copy, 'data/myid')))).toEqual(release === 'v6' ? [] : copies);
+    const prepared = join(work, 'prepared');
+    const sources = [...copies, join(work, 'running/oldplain-3')].flatMap((copy) => ['--from-dir', copy]);
+    const targets = ['--data-dir', join(prepared, 'data'), '--data-log-dir', join(prepared, 'datalog')];
+    const unpacked = await runCommand('cluster:unpack', [...sources, ...targets, '--accept-data-loss'], NO_ENGINE);
+    expect(unpacked.exitCode, unpacked.stderr).toBe(0);
+
+    for (const [path, { text: data }] of Object.entries(readInterruptedRunbook(release).ledger)) {
+      const result = await runCommand('znode:history', [path, '--data', '--from-dir', prepared], NO_ENGINE);
+      expect(result, path).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(data) as string });
+    }
+  },
+);
+
+it.each(releasesWith('interrupted-statefulset.json'))(
   'status explains the StatefulSet that a killed runbook of %s has left',
   async (release) => {
-    const [, id] = /^ID=(\w+)$/m.exec(readRunbook(release, 'kubernetes-rescue', servers.folder)) ?? [];
-    const { env } = await createFakeKubectl({
-      'statefulsets.apps': readSample(`${release}/interrupted-statefulset.json`),
-    });
+    const sample = readSample(`${release}/interrupted-statefulset.json`);
+    const [, id] = /\\"runbook\\":\\"(\w+)/.exec(sample) ?? [];
+    const { env } = await createFakeKubectl({ 'statefulsets.apps': sample });
     const { exitCode, stderr } = await runCommand('cluster:status', ['--kube', 'prod/zk-zookeeper'], NO_ENGINE, {
       env,
     });

@@ -1,9 +1,8 @@
 // Records the runbooks that a release writes for containers, hosts and Kubernetes, and what a killed one leaves behind.
 // Usage, as root: node test/released/capture-runbooks.mjs vN COMMIT
 // It overwrites nothing, because samples are never changed. It needs `bin/setup --with-tests`.
-import { existsSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { buildRelease, releaseFolder, replaceMachineValues, saveSamples, work } from './capture/release.mjs';
+import { rmSync } from 'node:fs';
+import { buildRelease, replaceMachineValues, saveSamples, work } from './capture/release.mjs';
 import {
   captureContainerRunbooks,
   captureHostRunbooks,
@@ -22,7 +21,6 @@ async function withCleanUp(capture) {
 }
 
 try {
-  if (existsSync(join(releaseFolder, 'runbooks'))) throw new Error(`${releaseFolder} has its runbooks already`);
   await buildRelease();
   await replaceMachineValues();
   replaceRunbookPaths();

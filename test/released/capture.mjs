@@ -1,8 +1,7 @@
-// Creates the samples of a released commit: builds it, has it store something of every kind, and records what it
-// stored. Usage, as root: node test/released/capture.mjs vN COMMIT
+// Creates the samples of a released commit: builds it, has it store something of every kind, and keeps the shapes
+// that are new. Usage, as root: node test/released/capture.mjs vN COMMIT
 // It overwrites nothing, because samples are never changed. Needs the images of `bin/setup`.
-import { existsSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { execa } from 'execa';
 import {
   captureBalancer,
@@ -43,7 +42,6 @@ import {
   PRIVATE,
   RECOVERED,
   REJECTED,
-  releaseFolder,
   replaceMachineValues,
   RESTORED,
   saveSamples,
@@ -67,7 +65,6 @@ import {
 import { captureSwarm } from './capture/swarm.mjs';
 
 try {
-  if (existsSync(join(releaseFolder, 'ensemble.json'))) throw new Error(`${releaseFolder} has its samples already`);
   await buildRelease(LONG_LIFETIMES);
   await replaceMachineValues();
   await captureRemotes();

@@ -74,6 +74,18 @@ export function readSample(file: string, replacements: Replacements = {}): strin
   return Object.entries(replacements).reduce((all, [word, own]) => all.replaceAll(word, own), text);
 }
 
+/** Returns the znodes of one or more exports as lines with absolute paths. An export has its root in its first line. */
+export function readExports(file: string, replacements: Replacements = {}): string[] {
+  const lines: string[] = [];
+  let root = '';
+  for (const line of readSample(file, replacements).trim().split('\n')) {
+    const entry = JSON.parse(line) as { root?: string; path?: string };
+    root = entry.root ?? root;
+    if (entry.path) lines.push(JSON.stringify({ ...entry, path: root + entry.path.replace(/\/$/, '') }));
+  }
+  return lines;
+}
+
 export const samplePath = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
 
 /** Returns the paths of the files in a sample that is a folder, because zkd has chosen their names. */

@@ -1,7 +1,7 @@
 /** Released runbooks for hosts and for Kubernetes finish with the current zkd. Samples: test/released. */
 import { writeFile } from 'node:fs/promises';
 import { beforeAll, describe, it } from 'vitest';
-import { releasesSince, type Release } from '../released/releases.js';
+import { releasesWith, type Release } from '../released/releases.js';
 import {
   expectSampleLedger,
   readRunbook,
@@ -29,7 +29,7 @@ async function createOperator(release: Release, name: RunbookName, words: Replac
   return operator;
 }
 
-describe.each(releasesSince('v6'))('a runbook of %s for hosts', { tags: ['sshd', 'root'] }, (release) => {
+describe.each(releasesWith('runbooks'))('a runbook of %s for hosts', { tags: ['sshd', 'root'] }, (release) => {
   const ensembles = useEnsembles();
   let site: SshHosts;
   beforeAll(async () => {
@@ -41,7 +41,7 @@ describe.each(releasesSince('v6'))('a runbook of %s for hosts', { tags: ['sshd',
     const control = `case %h in ${cases} esac; docker exec --user=zookeeper "$name" zkServer.sh`;
     const words = {
       ...Object.fromEntries(site.hosts.map(({ address }, index) => [`host-${index + 1}.example`, address])),
-      // Later scripts have their own options before this one.
+      // The script has its own options before this one.
       '-F /folder-of-ssh/config': site.execVia.replace(/^ssh (.*) %h$/, '$1'),
     };
     return createOperator(release, name, words, { STOP_COMMAND: `${control} stop`, START_COMMAND: `${control} start` });
@@ -64,7 +64,7 @@ describe.each(releasesSince('v6'))('a runbook of %s for hosts', { tags: ['sshd',
   });
 });
 
-describe.each(releasesSince('v6'))('a runbook of %s for Kubernetes', { tags: ['kubernetes'] }, (release) => {
+describe.each(releasesWith('runbooks'))('a runbook of %s for Kubernetes', { tags: ['kubernetes'] }, (release) => {
   const ensembles = useEnsembles();
   const namespace = 'prod';
   let node: KubernetesNode;
@@ -79,9 +79,7 @@ describe.each(releasesSince('v6'))('a runbook of %s for Kubernetes', { tags: ['k
 
   async function createPodOperator(name: RunbookName): Promise<Operator> {
     const uid = await kubectl('get', 'statefulset', zooKeeper.name, '--output=jsonpath={.metadata.uid}');
-    // The scripts of 0.5.0 inherit the defaults in the user's kuberc, so the manual tells users to turn it off.
-    const env = release === 'v6' ? { ...node.env, KUBERC: 'off' } : node.env;
-    return createOperator(release, name, { 'uid-of-the-set': uid, [SAMPLE_IMAGE]: IMAGE }, env);
+    return createOperator(release, name, { 'uid-of-the-set': uid, [SAMPLE_IMAGE]: IMAGE }, node.env);
   }
 
   it('rescues two crashing pods', async () => {

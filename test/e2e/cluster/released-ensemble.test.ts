@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { afterEach, expect, it } from 'vitest';
-import { releasesSince, type Release } from '../../released/releases.js';
+import type { Release } from '../../released/releases.js';
 import {
   imageReplacements,
   listSampleFiles,
@@ -19,6 +19,7 @@ import {
   SUPER,
   type Labelled,
 } from '../../released/samples.js';
+import { inSoakWith, testedWith } from '../../released/tested-releases.js';
 import { at } from '../../support/scenarios/balanced-services.js';
 import { freePort } from '../../support/free-port.js';
 import { isSoak, itInSoak } from '../../support/run/long-forms.js';
@@ -44,12 +45,6 @@ import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 afterEach(() => ensembles.removeAll());
-
-/** Returns the first release that has a sample. The soak run repeats the test for all later ones. */
-const since = (first: Release): readonly Release[] => (isSoak ? releasesSince(first) : [first]);
-
-/** Returns the releases for a variant of another test, which only the soak run executes. */
-const inSoakSince = (first: Release): readonly Release[] => (isSoak ? releasesSince(first) : []);
 
 /** Chooses a new name and free ports, and returns them with the replacements for a sample. */
 async function chooseNames(oldName: string, oldPorts: readonly number[]) {
@@ -89,7 +84,19 @@ const queryAlias = (container: string): Promise<string> =>
 
 const credentialIn = (container: string): Promise<string> => docker('exec', container, 'cat', '/conf/zkd-super');
 
-it.each(inSoakSince('v1'))(
+it('an idle up of an ensemble of 0.11.0 replaces and restarts no member', async () => {
+  const { name } = await recreate('v12/ensemble.json', 'oldthree', [28111, 28112, 28113]);
+  const containers = [1, 2, 3].map((id) => `zkd-${name}-${id}`);
+  const inspectMembers = () => docker('inspect', '--format={{.Id}} {{.State.StartedAt}}', ...containers);
+  const before = await inspectMembers();
+
+  const { changed, plan, cluster } = await up(name);
+  expect({ changed, plan }).toEqual({ changed: false, plan: [] });
+  expect(await inspectMembers()).toBe(before);
+  expect(await readFrom(at(cluster.members, 0), '/kept')).toBe('by three members');
+});
+
+it.each(inSoakWith('ensemble.json'))(
   'three members of %s are adopted unchanged, and a lost container is recreated with its data',
   async (release) => {
     const { name, ports } = await recreate(`${release}/ensemble.json`, 'oldthree', [28111, 28112, 28113]);
@@ -122,7 +129,7 @@ it.each(inSoakSince('v1'))(
   },
 );
 
-it.each(since('v1'))(
+it.each(testedWith('changed-ensemble.json'))(
   'an ensemble that %s has changed keeps its settings, data and credential in the next change',
   async (release) => {
     const { name, ports } = await recreate(`${release}/changed-ensemble.json`, 'oldone', [28121]);
@@ -145,7 +152,7 @@ it.each(since('v1'))(
   },
 );
 
-it.each(since('v2'))(
+it.each(testedWith('resized-ensemble.json'))(
   'an ensemble that %s has resized keeps its members, and a new member gets an unused id',
   async (release) => {
     const { name } = await recreate(`${release}/resized-ensemble.json`, 'oldthree', [28111, 28114]);
@@ -166,15 +173,18 @@ it.each(since('v2'))(
   },
 );
 
-it.each(since('v2'))('an unfinished restore of %s starts no empty member, and can be finished', async (release) => {
-  const { name } = await recreate(`${release}/unfinished-restore.json`, 'oldrestored', [28141]);
-  const refused = await zkd(['cluster', 'up', name]);
-  expect(refused).toMatchObject({ exitCode: 12, stderr: expect.stringContaining('restore') as string });
-  const backup = samplePath(`${release}/backup.tar.gz`);
-  await succeed(['cluster', 'restore', backup, name, '--size', '1']);
-  expect(await readFrom(at((await status(name)).cluster.members, 0), '/kept')).toBe('by three members');
-  expect(await listResources(name)).toEqual(ensembleResources(name, 1));
-});
+it.each(testedWith('unfinished-restore.json'))(
+  'an unfinished restore of %s starts no empty member, and can be finished',
+  async (release) => {
+    const { name } = await recreate(`${release}/unfinished-restore.json`, 'oldrestored', [28141]);
+    const refused = await zkd(['cluster', 'up', name]);
+    expect(refused).toMatchObject({ exitCode: 12, stderr: expect.stringContaining('restore') as string });
+    const backup = samplePath(`${release}/backup.tar.gz`);
+    await succeed(['cluster', 'restore', backup, name, '--size', '1']);
+    expect(await readFrom(at((await status(name)).cluster.members, 0), '/kept')).toBe('by three members');
+    expect(await listResources(name)).toEqual(ensembleResources(name, 1));
+  },
+);
 
 itInSoak(
   'a Java property that had no effect in v1 restarts nothing, but applies to all members when one joins',
@@ -190,7 +200,7 @@ itInSoak(
   },
 );
 
-it.each(inSoakSince('v4'))('an ensemble of %s keeps its alias in the next change', async (release) => {
+it.each(inSoakWith('alias-ensemble.json'))('an ensemble of %s keeps its alias in the next change', async (release) => {
   const { name } = await recreate(`${release}/alias-ensemble.json`, 'oldaliased', [28191]);
   expect(await up(name)).toMatchObject({ changed: false });
   const member = at((await up(name, '--heap', '72m', '--yes')).cluster.members, 0);
@@ -201,30 +211,36 @@ it.each(inSoakSince('v4'))('an ensemble of %s keeps its alias in the next change
 /** Only the progress record of the samples has this zxid. */
 const LOST_WRITES = { exitCode: 12, details: { committedZxid: '0xc' } };
 
-it.each(inSoakSince('v4'))('the progress record of %s reveals a log that was deleted later', async (release) => {
-  const { name } = await recreate(`${release}/alias-ensemble.json`, 'oldaliased', [28191], {
-    // The server loads the same files as before, except for its last log.
-    '/datalog/version-2/log.a': '/datalog/deleted',
-  });
-  await zkd(['cluster', 'wait', name]);
-  expect(failureOf(await run(['cluster', 'up', name]))).toMatchObject(LOST_WRITES);
-});
+it.each(inSoakWith('alias-ensemble.json'))(
+  'the progress record of %s reveals a log that was deleted later',
+  async (release) => {
+    const { name } = await recreate(`${release}/alias-ensemble.json`, 'oldaliased', [28191], {
+      // The server loads the same files as before, except for its last log.
+      '/datalog/version-2/log.a': '/datalog/deleted',
+    });
+    await zkd(['cluster', 'wait', name]);
+    expect(failureOf(await run(['cluster', 'up', name]))).toMatchObject(LOST_WRITES);
+  },
+);
 
-it.each(since('v4'))('a loss that %s has recorded blocks up until the user accepts it', async (release) => {
-  const { name } = await recreate(`${release}/lost-writes.json`, 'oldaliased', [28191]);
-  expect(failureOf(await run(['cluster', 'up', name]))).toMatchObject(LOST_WRITES);
-  // The test of the killed recovery is the short form of the rest.
-  if (!isSoak) return;
+it.each(testedWith('lost-writes.json'))(
+  'a loss that %s has recorded blocks up until the user accepts it',
+  async (release) => {
+    const { name } = await recreate(`${release}/lost-writes.json`, 'oldaliased', [28191]);
+    expect(failureOf(await run(['cluster', 'up', name]))).toMatchObject(LOST_WRITES);
+    // The test of the killed recovery is the short form of the rest.
+    if (!isSoak) return;
 
-  const { cluster } = await up(name, '--accept-data-loss', '--yes');
-  expect(await readFrom(at(cluster.members, 0), '/kept')).toBe('behind an alias');
-  expect(await status(name)).toMatchObject({ healthy: true });
-});
+    const { cluster } = await up(name, '--accept-data-loss', '--yes');
+    expect(await readFrom(at(cluster.members, 0), '/kept')).toBe('behind an alias');
+    expect(await status(name)).toMatchObject({ healthy: true });
+  },
+);
 
 /** Each entry has the folder of a release, and a sample of its secure ensemble with the users alice and bob. */
 const SECURE_SAMPLES: readonly (readonly [Release, string])[] = [
-  ...inSoakSince('v3').map((release) => [release, 'secure-ensemble.json'] as const),
-  ...since('v4').map((release) => [release, 'rotated-ensemble.json'] as const),
+  ...inSoakWith('secure-ensemble.json').map((release) => [release, 'secure-ensemble.json'] as const),
+  ...testedWith('rotated-ensemble.json').map((release) => [release, 'rotated-ensemble.json'] as const),
 ];
 
 it.each(SECURE_SAMPLES)('%s/%s is adopted, and its users connect until they are removed', async (release, file) => {
@@ -251,13 +267,16 @@ it.each(SECURE_SAMPLES)('%s/%s is adopted, and its users connect until they are 
   await expectNothingLeft(name);
 });
 
-it.each(inSoakSince('v4'))('a secure ensemble of %s with an alias and no users stays secure', async (release) => {
-  const { name } = await recreate(`${release}/secure-alias-ensemble.json`, 'oldsecure', [28151]);
-  expect(await up(name)).toMatchObject({ changed: false });
-  expect(await up(name, '--heap', '72m', '--yes')).toMatchObject({ changed: true, cluster: { security: 'secure' } });
-});
+it.each(inSoakWith('secure-alias-ensemble.json'))(
+  'a secure ensemble of %s with an alias and no users stays secure',
+  async (release) => {
+    const { name } = await recreate(`${release}/secure-alias-ensemble.json`, 'oldsecure', [28151]);
+    expect(await up(name)).toMatchObject({ changed: false });
+    expect(await up(name, '--heap', '72m', '--yes')).toMatchObject({ changed: true, cluster: { security: 'secure' } });
+  },
+);
 
-it.each(inSoakSince('v4'))('the keys that %s has rotated are rotated again', async (release) => {
+it.each(inSoakWith('rotated-ensemble.json'))('the keys that %s has rotated are rotated again', async (release) => {
   const { name } = await recreate(`${release}/rotated-ensemble.json`, 'oldsecure', [28151]);
   await up(name);
   await up(name, '--rotate-keys', '--yes');
@@ -274,14 +293,17 @@ itInSoak('the files of a user of v3 keep working when the keys are rotated', asy
   expect(await readAs('alice', '/closed')).toMatchObject({ exitCode: 0, stdout: 'for alice' });
 });
 
-it.each(since('v3'))('a secure backup of %s is restored as a secure ensemble without users', async (release) => {
-  const name = ensembles.name();
-  const backup = samplePath(`${release}/secure-backup.tar.gz`);
-  await succeed(['cluster', 'restore', backup, name, '--client-port', 'auto', '--image', IMAGE]);
-  expect(await status(name)).toMatchObject({ healthy: true, cluster: { security: 'secure' } });
-  expect(await zkd(['znode', 'get', '/kept', '--cluster', name])).toMatchObject({ stdout: 'by a secure member' });
-  expect(await succeed(['cluster', 'user', 'ls', '--cluster', name])).toEqual({ users: [], removals: [] });
-});
+it.each(testedWith('secure-backup.tar.gz'))(
+  'a secure backup of %s is restored as a secure ensemble without users',
+  async (release) => {
+    const name = ensembles.name();
+    const backup = samplePath(`${release}/secure-backup.tar.gz`);
+    await succeed(['cluster', 'restore', backup, name, '--client-port', 'auto', '--image', IMAGE]);
+    expect(await status(name)).toMatchObject({ healthy: true, cluster: { security: 'secure' } });
+    expect(await zkd(['znode', 'get', '/kept', '--cluster', name])).toMatchObject({ stdout: 'by a secure member' });
+    expect(await succeed(['cluster', 'user', 'ls', '--cluster', name])).toEqual({ users: [], removals: [] });
+  },
+);
 
 // The short form is in test/commands/released-leftovers.test.ts.
 itInSoak('a partition that v3 has started is reported and healed', async () => {
@@ -336,43 +358,57 @@ async function expectAdminEnsemble({ members }: Cluster, adminPort: number | und
 }
 
 // The short form is the next test, whose volumes are those of this ensemble.
-it.each(inSoakSince('v5'))('an ensemble of %s keeps its log level and AdminServer in a change', async (release) => {
-  const { name, ports } = await recreate(`${release}/admin-ensemble.json`, 'oldadmin', [28201, 28202]);
-  expect(await up(name)).toMatchObject({ changed: false });
-  const { changed, cluster } = await up(name, '--heap', '72m', '--yes');
-  expect(changed).toBe(true);
-  await expectAdminEnsemble(cluster, ports[1]);
-});
+it.each(inSoakWith('admin-ensemble.json'))(
+  'an ensemble of %s keeps its log level and AdminServer in a change',
+  async (release) => {
+    const { name, ports } = await recreate(`${release}/admin-ensemble.json`, 'oldadmin', [28201, 28202]);
+    expect(await up(name)).toMatchObject({ changed: false });
+    const { changed, cluster } = await up(name, '--heap', '72m', '--yes');
+    expect(changed).toBe(true);
+    await expectAdminEnsemble(cluster, ports[1]);
+  },
+);
 
-it.each(since('v5'))('a killed adoption of %s blocks up, and is finished with all settings', async (release) => {
-  const { name, ports, words } = await chooseNames('oldadmin', [28201, 28202]);
-  await recreateVolumes(ensembles.engine, readSample(`${release}/unfinished-adoption.json`, words));
-  const failure = failureOf(await run(['cluster', 'up', name]));
-  expect(failure).toMatchObject({ exitCode: 12, details: { reason: 'unfinished-adoption' } });
-  const { cluster } = await up(name, '--adopt-volumes');
-  await expectAdminEnsemble(cluster, ports[1]);
-  expect(await listResources(name)).toEqual(ensembleResources(name, 1));
-});
+it.each(testedWith('unfinished-adoption.json'))(
+  'a killed adoption of %s blocks up, and is finished with all settings',
+  async (release) => {
+    const { name, ports, words } = await chooseNames('oldadmin', [28201, 28202]);
+    await recreateVolumes(ensembles.engine, readSample(`${release}/unfinished-adoption.json`, words));
+    const failure = failureOf(await run(['cluster', 'up', name]));
+    expect(failure).toMatchObject({ exitCode: 12, details: { reason: 'unfinished-adoption' } });
+    const { cluster } = await up(name, '--adopt-volumes');
+    await expectAdminEnsemble(cluster, ports[1]);
+    expect(await listResources(name)).toEqual(ensembleResources(name, 1));
+  },
+);
 
-it.each(since('v5'))('a killed recovery of %s blocks up, and is finished from its named source', async (release) => {
-  const owner = await ownerReplacements(ensembles.engine);
-  const { name } = await recreate(`${release}/unfinished-recovery.json`, 'oldrecovered', [28221, 28222, 28223], owner);
-  const lock = `zkd-${name}.recovery`;
-  expect((await listResources(name)).volumes).toContain(lock);
-  const message = expect.stringContaining('is not finished') as string;
-  expect(failureOf(await run(['cluster', 'up', name]))).toMatchObject({ exitCode: 12, message });
+it.each(testedWith('unfinished-recovery.json'))(
+  'a killed recovery of %s blocks up, and is finished from its named source',
+  async (release) => {
+    const owner = await ownerReplacements(ensembles.engine);
+    const { name } = await recreate(
+      `${release}/unfinished-recovery.json`,
+      'oldrecovered',
+      [28221, 28222, 28223],
+      owner,
+    );
+    const lock = `zkd-${name}.recovery`;
+    expect((await listResources(name)).volumes).toContain(lock);
+    const message = expect.stringContaining('is not finished') as string;
+    expect(failureOf(await run(['cluster', 'up', name]))).toMatchObject({ exitCode: 12, message });
 
-  const { exitCode, stderr } = await zkd(['cluster', 'up', name, '--accept-data-loss', '--yes', '--timeout', '120s']);
-  expect(exitCode, stderr).toBe(0);
-  expect(stderr).toContain('continues with the data of member 2');
-  const { healthy, cluster } = await status(name);
-  expect(healthy).toBe(true);
-  for (const member of cluster.members) expect(await readFrom(member, '/kept')).toBe('through a recovery');
-  expect((await listResources(name)).volumes).not.toContain(lock);
-});
+    const { exitCode, stderr } = await zkd(['cluster', 'up', name, '--accept-data-loss', '--yes', '--timeout', '120s']);
+    expect(exitCode, stderr).toBe(0);
+    expect(stderr).toContain('continues with the data of member 2');
+    const { healthy, cluster } = await status(name);
+    expect(healthy).toBe(true);
+    for (const member of cluster.members) expect(await readFrom(member, '/kept')).toBe('through a recovery');
+    expect((await listResources(name)).volumes).not.toContain(lock);
+  },
+);
 
 // The short form is in test/commands/released-leftovers.test.ts.
-it.each(inSoakSince('v5'))(
+it.each(inSoakWith('external-backup'))(
   'a backup that %s made of an external server is restored with its settings',
   async (release) => {
     const name = ensembles.name();
@@ -395,7 +431,7 @@ async function recreateMounted(release: Release): Promise<string> {
   return name;
 }
 
-it.each(since('v6'))(
+it.each(testedWith('volume-ensemble.json'))(
   'a new container for a member of %s gets its mounted file',
   { tags: ['linux'] },
   async (release) => {
@@ -408,7 +444,7 @@ it.each(since('v6'))(
 );
 
 // The short form is in test/commands/released-leftovers.test.ts.
-it.each(inSoakSince('v6'))('an unconfirmed backup of %s is restored with a warning', async (release) => {
+it.each(inSoakWith('unconfirmed-backup'))('an unconfirmed backup of %s is restored with a warning', async (release) => {
   const name = ensembles.name();
   const backup = at(listSampleFiles(`${release}/unconfirmed-backup`), 0);
   const settings = ['--size', '1', '--client-port', 'auto', '--heap', '64m', '--image', IMAGE];
@@ -427,26 +463,32 @@ async function expectPrivateValues({ container }: Member): Promise<void> {
   expect(await docker('inspect', container)).not.toContain('not-a-secret');
 }
 
-it.each(since('v7'))('a new container for a member of %s gets its private values', async (release) => {
-  const { name } = await recreate(`${release}/private-ensemble.json`, 'oldprivate', [28251]);
-  expect(await up(name, '--set', 'ssl.keyStore.password=not-a-secret-key')).toMatchObject({ changed: false });
-  const member = at((await up(name, '--heap', '72m', '--yes')).cluster.members, 0);
-  expect(await docker('exec', member.container, 'printenv', 'ZK_SERVER_HEAP')).toBe('72');
-  await expectPrivateValues(member);
-  expect(await readFrom(member, '/kept')).toBe('with private values');
-});
+it.each(testedWith('private-ensemble.json'))(
+  'a new container for a member of %s gets its private values',
+  async (release) => {
+    const { name } = await recreate(`${release}/private-ensemble.json`, 'oldprivate', [28251]);
+    expect(await up(name, '--set', 'ssl.keyStore.password=not-a-secret-key')).toMatchObject({ changed: false });
+    const member = at((await up(name, '--heap', '72m', '--yes')).cluster.members, 0);
+    expect(await docker('exec', member.container, 'printenv', 'ZK_SERVER_HEAP')).toBe('72');
+    await expectPrivateValues(member);
+    expect(await readFrom(member, '/kept')).toBe('with private values');
+  },
+);
 
-it.each(inSoakSince('v7'))('a new member of an ensemble of %s gets its private values', async (release) => {
-  const { name } = await recreate(`${release}/private-ensemble.json`, 'oldprivate', [28251]);
-  expect(await up(name)).toMatchObject({ changed: false });
-  const member = at((await up(name, '--observers', '1', '--yes')).cluster.members, 1);
-  await expectPrivateValues(member);
-  expect(await readFrom(member, '/kept')).toBe('with private values');
-  await succeed(['cluster', 'down', name, '--volumes']);
-  await expectNothingLeft(name);
-});
+it.each(inSoakWith('private-ensemble.json'))(
+  'a new member of an ensemble of %s gets its private values',
+  async (release) => {
+    const { name } = await recreate(`${release}/private-ensemble.json`, 'oldprivate', [28251]);
+    expect(await up(name)).toMatchObject({ changed: false });
+    const member = at((await up(name, '--observers', '1', '--yes')).cluster.members, 1);
+    await expectPrivateValues(member);
+    expect(await readFrom(member, '/kept')).toBe('with private values');
+    await succeed(['cluster', 'down', name, '--volumes']);
+    await expectNothingLeft(name);
+  },
+);
 
-it.each(inSoakSince('v7'))(
+it.each(inSoakWith('non-ascii-ensemble.json'))(
   'private values of %s that are not ASCII keep their references in a change',
   async (release) => {
     const file = `${release}/non-ascii-ensemble.json`;
@@ -475,27 +517,33 @@ it('a restart corrects the private value that ZooKeeper has garbled in a member 
   expect(properties).toBe('"-Dzookeeper.ssl.keyStore.password=not-a-sécret-key"');
 });
 
-it.each(since('v8'))('a change replaces the value that %s has stored in zkd-properties', async (release) => {
-  const { name } = await recreate(`${release}/non-ascii-ensemble.json`, 'oldaccent', [28252]);
-  const { container } = at((await up(name)).cluster.members, 0);
-  const readProperties = (): Promise<string> => docker('exec', container, 'cat', '/conf/zkd-properties');
-  expect(await readProperties()).toBe('"-Dzookeeper.ssl.keyStore.password=not-a-sécret-key"');
-  const member = at((await up(name, '--set', 'ssl.keyStore.password=anöther-key', '--yes')).cluster.members, 0);
-  expect(await readProperties()).toBe('"-Dzookeeper.ssl.keyStore.password=anöther-key"');
-  const commandLine = await docker('exec', container, 'cat', '/proc/1/cmdline');
-  expect(commandLine.match(/@\/conf\/zkd-properties/g)).toHaveLength(1);
-  expect(await readFrom(member, '/kept')).toBe('with an accent');
-});
+it.each(testedWith('non-ascii-ensemble.json', 'v8'))(
+  'a change replaces the value that %s has stored in zkd-properties',
+  async (release) => {
+    const { name } = await recreate(`${release}/non-ascii-ensemble.json`, 'oldaccent', [28252]);
+    const { container } = at((await up(name)).cluster.members, 0);
+    const readProperties = (): Promise<string> => docker('exec', container, 'cat', '/conf/zkd-properties');
+    expect(await readProperties()).toBe('"-Dzookeeper.ssl.keyStore.password=not-a-sécret-key"');
+    const member = at((await up(name, '--set', 'ssl.keyStore.password=anöther-key', '--yes')).cluster.members, 0);
+    expect(await readProperties()).toBe('"-Dzookeeper.ssl.keyStore.password=anöther-key"');
+    const commandLine = await docker('exec', container, 'cat', '/proc/1/cmdline');
+    expect(commandLine.match(/@\/conf\/zkd-properties/g)).toHaveLength(1);
+    expect(await readFrom(member, '/kept')).toBe('with an accent');
+  },
+);
 
 // The short form is in test/commands/released-leftovers.test.ts.
-it.each(inSoakSince('v7'))('a backup of %s is restored with a warning about its omitted settings', async (release) => {
-  const name = ensembles.name();
-  const backup = samplePath(`${release}/private-backup.tar.gz`);
-  const settings = ['--client-port', 'auto', '--image', IMAGE, '--set', 'ssl.keyStore.password=not-a-secret-key'];
-  const { exitCode, stderr } = await zkd(['cluster', 'restore', backup, name, ...settings]);
-  expect(exitCode, stderr).toBe(0);
-  expect(stderr).toContain('--java-options -Dmetrics.password');
-  expect(stderr).not.toContain('--set ssl.keyStore.password,');
-  expect(await docker('exec', `zkd-${name}-1`, 'cat', '/conf/zoo.cfg')).toContain('snapCount=20000');
-  expect(await zkd(['znode', 'get', '/kept', '--cluster', name])).toMatchObject({ stdout: 'with private values' });
-});
+it.each(inSoakWith('private-backup.tar.gz'))(
+  'a backup of %s is restored with a warning about its omitted settings',
+  async (release) => {
+    const name = ensembles.name();
+    const backup = samplePath(`${release}/private-backup.tar.gz`);
+    const settings = ['--client-port', 'auto', '--image', IMAGE, '--set', 'ssl.keyStore.password=not-a-secret-key'];
+    const { exitCode, stderr } = await zkd(['cluster', 'restore', backup, name, ...settings]);
+    expect(exitCode, stderr).toBe(0);
+    expect(stderr).toContain('--java-options -Dmetrics.password');
+    expect(stderr).not.toContain('--set ssl.keyStore.password,');
+    expect(await docker('exec', `zkd-${name}-1`, 'cat', '/conf/zoo.cfg')).toContain('snapCount=20000');
+    expect(await zkd(['znode', 'get', '/kept', '--cluster', name])).toMatchObject({ stdout: 'with private values' });
+  },
+);

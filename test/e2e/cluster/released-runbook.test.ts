@@ -4,7 +4,7 @@
  */
 import { rm, writeFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
-import { releasesSince, type Release } from '../../released/releases.js';
+import { releasesWith, type Release } from '../../released/releases.js';
 import {
   expectSampleLedger,
   readRunbook,
@@ -14,7 +14,7 @@ import {
 } from '../../released/runbook-sample.js';
 import { imageReplacements, readSample, recreateEnsemble } from '../../released/samples.js';
 import { freePort } from '../../support/free-port.js';
-import { isSoak, itInSoak } from '../../support/run/long-forms.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import { docker, useEnsembles } from '../../support/scenario.js';
 import { removeVolumes } from '../../support/volumes.js';
 import { Operator, REPEATED_RUNBOOK } from '../../support/scenarios/outage.js';
@@ -57,7 +57,7 @@ async function recreateOutage(release: Release, runbook: RunbookName) {
   return { containers, addresses, operator, words };
 }
 
-describe.each(isSoak ? releasesSince('v6') : (['v6'] as const))('a runbook of %s for containers', (release) => {
+describe.each(releasesWith('runbooks'))('a runbook of %s for containers', (release) => {
   it(
     'finishes a rescue that was killed after step 3, and stops no server once the quorum is back',
     REPEATED_RUNBOOK,

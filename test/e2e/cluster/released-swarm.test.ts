@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openEngine } from '../../../src/engine/index.js';
-import { releasesSince } from '../../released/releases.js';
+import { releasesWith } from '../../released/releases.js';
 import { imageReplacements, readSample, recreateEnsemble, recreateFolder } from '../../released/samples.js';
 import { recreateOnSwarm } from '../../released/swarm-sample.js';
 import { useSwarmHosts } from '../../support/machines/swarm-hosts.js';
@@ -38,9 +38,12 @@ async function adoptOnSwarm(sample: string, checkMember?: () => Promise<void>): 
 
 it('an ensemble of v2 on a swarm is adopted, changed with its data, and removed', () => adoptOnSwarm('v2/swarm.json'));
 
-for (const release of releasesSince('v3'))
-  for (const sample of [`${release}/swarm.json`, `${release}/secure-swarm.json`])
-    itInSoak(`the ensemble in ${sample} is adopted, changed and removed`, () => adoptOnSwarm(sample));
+const LATER_SAMPLES = ['swarm.json', 'secure-swarm.json'].flatMap((file) =>
+  releasesWith(file, 'v3').map((release) => `${release}/${file}`),
+);
+
+for (const sample of LATER_SAMPLES)
+  itInSoak(`the ensemble in ${sample} is adopted, changed and removed`, () => adoptOnSwarm(sample));
 
 async function expectPrivateValues(): Promise<void> {
   const member = '"$(docker ps --quiet --filter name=zkd-oldswarm-1 | head -n 1)"';
@@ -49,7 +52,7 @@ async function expectPrivateValues(): Promise<void> {
   expect(files).toContain('"-Dmetrics.password=not-a-secret-option"');
 }
 
-for (const release of releasesSince('v7'))
+for (const release of releasesWith('private-swarm.json'))
   itInSoak(`an ensemble of ${release} on a swarm keeps its private values in a change`, () =>
     adoptOnSwarm(`${release}/private-swarm.json`, expectPrivateValues),
   );

@@ -4,7 +4,7 @@ import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { readInternalAccess } from '../../../src/cluster/index.js';
 import { processTable } from '../../../src/runtime/process/process-table.js';
-import { releasesSince } from '../../released/releases.js';
+import { releasesWith } from '../../released/releases.js';
 import { ownerReplacements, readSample, recreateFolder } from '../../released/samples.js';
 import { succeed, useEnsembles } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
@@ -18,10 +18,9 @@ interface AgentSample {
 
 const ensembles = useEnsembles();
 
-const SAMPLES = [
-  ...releasesSince('v9').map((release) => `${release}/detached-agent.json`),
-  ...releasesSince('v11').map((release) => `${release}/filtered-agent.json`),
-];
+const SAMPLES = ['detached-agent.json', 'filtered-agent.json'].flatMap((file) =>
+  releasesWith(file).map((release) => `${release}/${file}`),
+);
 
 it.each(SAMPLES)('the detached agent of %s is kept by --detach, and ended by --stop', async (file) => {
   const { cluster } = await ensembles.share();

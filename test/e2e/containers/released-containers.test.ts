@@ -6,39 +6,27 @@ import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Registration } from '../../../src/services/registry/index.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
-import { releasesSince } from '../../released/releases.js';
+import { releasesWith } from '../../released/releases.js';
 import {
+  readExports,
   readSample,
   recreateContainer,
   recreateZnodes,
   type Labelled,
   type SampleContainer,
 } from '../../released/samples.js';
+import { testedWith } from '../../released/tested-releases.js';
 import { isSoak } from '../../support/run/long-forms.js';
 import { docker, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { followZkd, zkd } from '../../support/zkd.js';
 
 const PROXY = 'zkd/haproxy:2.6';
 
-/** Returns the znodes of several exports, in each of which the paths are relative to the root in its first line. */
-function withAbsolutePaths(exports: string): string[] {
-  const lines: string[] = [];
-  let root = '';
-  for (const line of exports.trim().split('\n')) {
-    const entry = JSON.parse(line) as { root?: string; path?: string };
-    root = entry.root ?? root;
-    if (entry.path) lines.push(JSON.stringify({ ...entry, path: root + entry.path.replace(/\/$/, '') }));
-  }
-  return lines;
-}
-
-describe.each(isSoak ? releasesSince('v3') : ['v3'])('what %s has left:', (release) => {
+describe.each(testedWith('service-containers.json'))('what %s has left:', (release) => {
   const ensembles = useEnsembles();
   let cluster: Cluster;
   let options: { env: Record<string, string> };
   let service: string;
-
-  const removeLater = (name: string): void => ensembles.defer(() => docker('rm', '--force', '--volumes', name));
 
   beforeAll(async () => {
     ({ cluster } = await ensembles.share());
@@ -50,12 +38,12 @@ describe.each(isSoak ? releasesSince('v3') : ['v3'])('what %s has left:', (relea
       '00000000-0000-4000-8000-000000000001': (await engine.identify()).id,
     };
     for (const sample of JSON.parse(readSample(`${release}/service-containers.json`, words)) as SampleContainer[]) {
-      removeLater(sample.name);
+      ensembles.defer(() => docker('rm', '--force', '--volumes', sample.name));
       const id = await recreateContainer(engine, JSON.stringify(sample));
       words[`id-of(${sample.name})`] = id;
       words[`short-id(${sample.name})`] = id.slice(0, 12);
     }
-    const lines = withAbsolutePaths(readSample(`${release}/service-znodes.jsonl`, words));
+    const lines = readExports(`${release}/service-znodes.jsonl`, words);
     for (const parent of ['/docker', '/zkd']) await succeed(['znode', 'create', parent], options);
     const { servers } = parseConnectString(cluster.connect);
     const credential = await docker('exec', `zkd-${cluster.name}-1`, 'cat', '/conf/zkd-super');
@@ -83,9 +71,15 @@ describe.each(isSoak ? releasesSince('v3') : ['v3'])('what %s has left:', (relea
     expect(await succeed(['containers', 'undrain', drained], options)).toMatchObject({ changed: true });
     expect(await listUsable()).toMatchObject({ [drained]: true });
   });
+});
 
-  it('the next leader stops a container that a term has left running', async () => {
+describe.each(testedWith('term.json'))('a term of %s', (release) => {
+  const ensembles = useEnsembles();
+
+  it('lets the next leader stop the container that it has left running', async () => {
+    const { cluster } = await ensembles.share();
     const { engine } = ensembles;
+    const options = { env: { ZKD_CLUSTER: cluster.name } };
     const session = await openSession({ servers: parseConnectString(cluster.connect).servers });
     ensembles.defer(() => session.close());
     await session.create('/leaders', Buffer.alloc(0));
@@ -93,8 +87,7 @@ describe.each(isSoak ? releasesSince('v3') : ['v3'])('what %s has left:', (relea
     const election = await session.exists('/leaders/cron');
     const abandoned = `${cluster.name}-cron`;
     const successor = `${cluster.name}-successor`;
-    removeLater(abandoned);
-    removeLater(successor);
+    ensembles.defer(() => docker('rm', '--force', '--volumes', abandoned, successor));
     const id = await docker('run', '--detach', '--init', '--name', abandoned, PROXY, 'sleep', '100000');
     await docker('create', '--name', successor, PROXY, 'true');
     const sample = readSample(`${release}/term.json`, { 'id-of(oldone-cron)': id })
@@ -137,7 +130,7 @@ function encryptHistory(file: string, content: string, key: Buffer): string {
   return JSON.stringify({ ...(JSON.parse(file) as object), nonce: nonce.toString('base64'), tag, data });
 }
 
-describe.each(isSoak ? releasesSince('v4') : ['v5'])('a rollout of %s', (release) => {
+describe.each(isSoak ? releasesWith('rollout.json') : ['v5'])('a rollout of %s', (release) => {
   const ensembles = useEnsembles();
 
   it('is undone, and the new container gets the delivered files', async () => {

@@ -14,7 +14,7 @@ import type { ElectionState, LockState } from '../../../src/services/recipes/ind
 import type { Registration } from '../../../src/services/registry/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { RELEASES, releasesSince, type Release } from '../../released/releases.js';
+import { isSince, releasesWith, type Release } from '../../released/releases.js';
 import {
   ALICE,
   readSample,
@@ -25,13 +25,14 @@ import {
   type RecreatedTree,
   type SampleContainer,
 } from '../../released/samples.js';
+import { testedWith } from '../../released/tested-releases.js';
 import { freePort } from '../../support/free-port.js';
 import { isSoak, itInSoak } from '../../support/run/long-forms.js';
 import { docker, failureOf, run, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { followZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
 /** v4 is the first release that has every kind of data in this file. */
-const TESTED: readonly Release[] = isSoak ? RELEASES : ['v4'];
+const TESTED: readonly Release[] = isSoak ? releasesWith('znodes.jsonl') : ['v4'];
 
 describe.each(TESTED)('what %s has stored:', (release) => {
   const ensembles = useEnsembles();
@@ -130,7 +131,7 @@ describe.each(TESTED)('what %s has stored:', (release) => {
       stdout: `${address}:80`,
     });
     expect((await session.exists('/zkd/round-robin/%2Fdocker%2Fweb'))?.version).toBe(4);
-    if (!releasesSince('v7').includes(release)) return;
+    if (!isSince(release, 'v7')) return;
 
     await succeed(['containers', 'resolve', 'web', '--tag', 'blue'], connectOptions);
     expect((await session.exists('/zkd/round-robin/%2Fdocker%2Fweb%2Fblue'))?.version).toBe(2);
@@ -332,7 +333,7 @@ describe.each(TESTED)('what %s has stored:', (release) => {
     socket.destroy();
   });
 
-  if (!releasesSince('v4').includes(release)) return;
+  if (!isSince(release, 'v4')) return;
 
   it('a move that was killed blocks another move to its target, and is finished', async () => {
     await session.create('/moving/other', Buffer.alloc(0));
@@ -347,7 +348,7 @@ describe.each(TESTED)('what %s has stored:', (release) => {
   });
 });
 
-describe.each(isSoak ? releasesSince('v6') : ['v6'])('files that %s has delivered from two prefixes', (release) => {
+describe.each(testedWith('rejection-znodes.jsonl'))('files that %s has delivered from two prefixes', (release) => {
   const ensembles = useEnsembles();
   let options: Required<Pick<ZkdOptions, 'env'>>;
   let named: string;
@@ -407,11 +408,12 @@ describe.each(isSoak ? releasesSince('v6') : ['v6'])('files that %s has delivere
     expect(await readTargets(0)).toMatchObject({ [named]: { inStep: true }, [instance]: { inStep: true } });
   });
 
-  // v7 is the first release with a sample of a held lease. Its service is the same as that of v6.
-  const holder = release === 'v6' ? 'v7' : release;
-  it(`get another file only after a delivery of ${holder} has released its lease`, async () => {
-    const path = '/srv/leased.env';
-    const lines = readLines(`${holder}/lease-znodes.jsonl`).filter((line) => line.includes('leased.env'));
+  it.each(testedWith('lease-znodes.jsonl'))('get another file only after %s has released its lease', async (holder) => {
+    const name = `leased-by-${holder}.env`;
+    const path = `/srv/${name}`;
+    const lines = readLines(`${holder}/lease-znodes.jsonl`)
+      .filter((line) => line.includes('leased.env'))
+      .map((line) => line.replace('leased.env', name));
     const lease = await recreateTree(lines.map((line) => line.replace('"path":"', '"path":"/zkd/config/deliveries')));
     ensembles.defer(() => lease.close());
     const delivery = followZkd(

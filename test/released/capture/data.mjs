@@ -168,8 +168,8 @@ export async function captureRemotes() {
   await execa('docker', ['context', 'create', 'eu', '--docker', endpoint], { env: withContext });
   await zkd(['remote', 'add', 'store', '--docker', 'store', '--context', 'eu'], { env: withContext });
   replaced.set(folder, '/folder-of-the-remotes');
-  for (const name of ['remotes.json', 'platform-remotes.json', 'login-remotes.json', 'versioned-remotes.json'])
-    write(name, readFileSync(file(`zkd/${name}`), 'utf8'));
+  // The samples named remotes.json have only the kinds of remote that 0.11.0 and earlier stored in that file.
+  write('all-remotes.json', readFileSync(file('zkd/remotes.json'), 'utf8'));
 }
 
 /** Kills a move that is too large for one transaction, once it has started to copy. */

@@ -11,14 +11,17 @@ const IS_HEALTHY = 'case $(cat /srv/app.env) in *broken*) exit 1;; esac';
 const HEALTH_CHECK = [`--health-cmd=${IS_HEALTHY}`, '--health-interval=2s', '--health-retries=1'];
 const STAY = ['sh', '-c', 'trap exit TERM; sleep 100000 & wait'];
 
-/** Records the lease of a delivery to a service, while that delivery waits for its command. */
+/** Records both leases of a delivery to a service, while that delivery waits for its command. */
 async function captureLease(env) {
   const target = ['--service', 'paint', '--path', '/srv/leased.env'];
   const delivery = start(['config', 'sync', 'paint', ...target, '--exec', 'sleep 1000'], env);
   try {
     await until(async () => (await docker('exec', INSTANCE, 'ls', '/srv')).includes('leased.env'), 'it is written');
-    const znodes = await zkd(['znode', 'export', '/zkd/config/deliveries', '--ephemerals'], { env });
-    write('lease-znodes.jsonl', `${znodes.replace(/(?<=\\"pid\\":)\d+/, '99999999')}\n`);
+    const leases = { 'lease-znodes.jsonl': '/zkd/config/deliveries', 'service-lease-znodes.jsonl': '/zkd/rollouts' };
+    for (const [file, path] of Object.entries(leases)) {
+      const znodes = await zkd(['znode', 'export', path, '--ephemerals'], { env });
+      write(file, `${znodes.replace(/(?<=\\"pid\\":)\d+/, '99999999')}\n`);
+    }
   } finally {
     delivery.kill('SIGKILL');
     await delivery;

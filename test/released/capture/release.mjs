@@ -1,6 +1,6 @@
 // The released zkd that is being captured, and the folder of its samples.
 import { createHash } from 'node:crypto';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { hostname, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { BUILT_IMAGE } from '../../support/images.js';
+import { listKnownSamples } from './new-samples.mjs';
 
 const [, , format] = process.argv;
 export const commit = process.argv[3];
@@ -85,8 +86,10 @@ export function openSession(port, auth = []) {
 export const formatSamples = () =>
   execa('npx', ['oxfmt', '--config', '.config/oxfmt.json', releaseFolder], { cwd: root });
 
-/** Copies the samples to the release's folder, without the `.gitignore` files that would keep them out of git. */
+/** Copies the new shapes to the release's folder, without the `.gitignore` files that would keep them out of git. */
 export async function saveSamples() {
+  for (const name of listKnownSamples(out)) rmSync(join(out, name), { recursive: true });
+  if (readdirSync(out).length === 0) return console.error('No sample has a new shape.');
   const filter = (path) => basename(path) !== '.gitignore';
   cpSync(out, releaseFolder, { recursive: true, force: false, errorOnExist: true, filter });
   await formatSamples();
