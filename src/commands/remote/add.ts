@@ -25,6 +25,7 @@ import {
   ACCESS_SETTINGS,
   FILE_SETTINGS,
   findRemote,
+  isStoredAsProtected,
   loadRemoteChanges,
   remoteFiles,
   type AccessSettings,
@@ -95,14 +96,13 @@ async function readAccessSettings(flags: ServerFlags): Promise<AccessSettings> {
 }
 
 /** Returns the flags that the stored remote has, and its replacement lacks. */
-function findDroppedFlags({ name, access, usesTicket, isProtected }: Remote, env: NodeJS.ProcessEnv): string[] {
+function findDroppedFlags({ name, access, usesTicket }: Remote, env: NodeJS.ProcessEnv): string[] {
   try {
     const stored = findRemote(name, env);
     if (!stored) return [];
     const settings = ACCESS_SETTINGS.filter((setting) => stored.access[setting] && !access[setting]);
-    const protection = stored.isProtected && !isProtected ? ['protect'] : [];
     const ticket = stored.usesTicket && !usesTicket ? ['kerberos'] : [];
-    return [...protection, ...ticket, ...settings].map((setting) => `--${setting}`);
+    return [...ticket, ...settings].map((setting) => `--${setting}`);
   } catch (error) {
     logIgnoredError('A damaged entry can be replaced', error);
     return [];
@@ -140,12 +140,15 @@ A remote stores the paths of credential files, never their contents. It ignores 
     connect: { ...asOwnFlag(externalServerFlags.connect), summary: 'Addresses of the servers.' },
     docker: asOwnFlag(externalServerFlags.docker),
     kube: { ...asOwnFlag(kubeFlags.kube), summary: 'StatefulSet or Service on Kubernetes, instead of --connect.' },
-    protect: boolean({ summary: 'Require a confirmation for every change.' }),
+    protect: boolean({
+      allowNo: true,
+      summary: 'Require a confirmation for every change. --replace keeps this unless you pass --no-protect.',
+    }),
     via: { ...asOwnFlag(externalServerFlags.via), summary: 'Connect through this SSH jump host.' },
     'exec-via': asOwnFlag(externalServerFlags['exec-via']),
     'auth-file': string({ helpValue: 'FILE', summary: 'JAAS file, keytab, or other file with credentials.' }),
     kerberos: boolean({ summary: 'Log in with the ticket of kinit.', exclusive: ['auth-file'] }),
-    replace: boolean({ summary: 'Replace all settings of an existing remote.' }),
+    replace: boolean({ summary: 'Replace the settings of an existing remote.' }),
     ...advanced({
       'via-command': externalServerFlags['via-command'],
       'server-config': externalServerFlags['server-config'],
@@ -167,7 +170,8 @@ A remote stores the paths of credential files, never their contents. It ignores 
     await checkRemoteFiles(settings, flags.kerberos, (text) => this.output.printWarning(text));
     const access = await this.#withContext(settings);
     // oclif leaves an absent boolean flag undefined, although its type says otherwise.
-    const isProtected = (flags.protect as boolean | undefined) === true;
+    const protect = flags.protect as boolean | undefined;
+    const isProtected = protect ?? (flags.replace ? isStoredAsProtected(name, this.context.env) : false);
     const connect = flags.connect && formatConnectString(flags.connect);
     const docker = await this.#readContainers(flags);
     const remote: Remote = {
@@ -238,7 +242,7 @@ A remote stores the paths of credential files, never their contents. It ignores 
   #warnAboutDroppedFlags(flags: readonly string[]): void {
     if (flags.length === 0) return;
     const verb = this.isDryRun ? 'would lose' : 'loses';
-    this.output.printWarning(`The remote ${verb} ${flags.join(', ')}, because --replace keeps no earlier setting`);
+    this.output.printWarning(`The remote ${verb} ${flags.join(', ')}, because --replace keeps only --protect`);
   }
 
   #warnAboutIgnoredCredentials({ access, usesTicket }: Remote): void {

@@ -56,7 +56,7 @@ const isOwnFormat = (text: string): boolean =>
 
 /**
  * Reads credentials from a file in zkd's own format, a JAAS file, a keytab or Solr's file. Rejects with `usage` if it
- * is unreadable.
+ * is unreadable or has none.
  */
 export async function readCredentials(path: string, options: LoginFileOptions): Promise<Credentials> {
   const bytes = await readFileAtMost(path, { label: 'The credentials', maxKilobytes: 64 });
@@ -69,9 +69,10 @@ export async function readCredentials(path: string, options: LoginFileOptions): 
   const source = `File ${JSON.stringify(path)}`;
   const credentials = parseCredentials(decodeLines(bytes, source).join('\n'), source);
   // /dev/null is the way to turn off the credentials of a remote or a variable.
-  if (credentials.length === 0 && path !== '/dev/null')
-    options.warn(
-      `The credentials file ${JSON.stringify(path)} is empty or has only comments, so zkd does not authenticate`,
-    );
+  if (credentials.length === 0 && path !== '/dev/null') {
+    throw new ZkdError('usage', `The credentials file ${JSON.stringify(path)} is empty or has only comments`, {
+      suggestions: ['To connect without credentials, pass /dev/null as the file'],
+    });
+  }
   return credentials;
 }

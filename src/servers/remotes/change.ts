@@ -29,7 +29,7 @@ function chooseAction(current: readonly StoredRemotes[], { remote, replace }: Ad
   if (replace) return isDeepStrictEqual(entries, [toEntry(remote)]) ? 'unchanged' : 'replaced';
   if (isDeepStrictEqual(selectRemote(current, name), remote)) return 'unchanged';
   throw new ZkdError('conflict', `Remote "${name}" already exists with other settings`, {
-    suggestions: ['To replace all its settings, run the same command with --replace', cmd`zkd remote ls -o wide`],
+    suggestions: ['To replace its settings, run the same command with --replace', cmd`zkd remote ls -o wide`],
     details: { remote: name },
   });
 }

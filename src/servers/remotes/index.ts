@@ -7,7 +7,7 @@ export {
   type EngineSetting,
   type Remote,
 } from './remote.js';
-export { findRemote, listRemotes, remoteFiles } from './read.js';
+export { findRemote, isStoredAsProtected, listRemotes, remoteFiles } from './read.js';
 
 /** Loads the code that changes remotes, which only the `remote` commands need. */
 export const loadRemoteChanges = () => import('./change.js');

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { hasReason, hasSystemCode, messageOf, ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { isObject } from '../../runtime/stored-format.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { userFile } from '../../runtime/user-file.js';
 import { formatList } from '../../runtime/text/plural.js';
@@ -69,6 +70,12 @@ export function findRemote(name: string, env: NodeJS.ProcessEnv): Remote | undef
     logIgnoredError('HOME may be the folder of another user, as it often is in containers', error);
     return undefined;
   }
+}
+
+/** Returns whether an entry with this name is protected. It also reads entries that are damaged or too new. */
+export function isStoredAsProtected(name: string, env: NodeJS.ProcessEnv): boolean {
+  const entries = readRemotes(remoteFiles(env)).map((stored) => stored.entries.get(name));
+  return entries.some((entry) => isObject(entry) && Boolean(entry['protect']));
 }
 
 /** Two files have a name if an earlier release has added it again, or was killed while it replaced the remote. */

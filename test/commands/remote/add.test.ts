@@ -41,15 +41,15 @@ describe('remote add', () => {
   });
 
   it.each([
-    ['--auth-file blank', 0],
-    ['--tls-ca blank', 2],
-    ['--tls-ca ca.pem --tls-cert ca.pem --tls-key me.key --tls-passphrase-file blank', 2],
-  ])('reports the empty file in %s', async (flags, exitCode) => {
+    '--auth-file blank',
+    '--tls-ca blank',
+    '--tls-ca ca.pem --tls-cert ca.pem --tls-key me.key --tls-passphrase-file blank',
+  ])('rejects the empty file in %s', async (flags) => {
     const { run } = await createRemoteWorld();
     await writeEncryptedKey();
     await writeFile('blank', '\n');
     const stderr = expect.stringContaining('blank" is empty') as string;
-    expect(await run('remote:add', `prod --connect zk1 ${flags}`)).toMatchObject({ exitCode, stderr });
+    expect(await run('remote:add', `prod --connect zk1 ${flags}`)).toMatchObject({ exitCode: 2, stderr });
   });
 
   it('does not suggest the variable for a passphrase, which a remote ignores', async () => {
@@ -71,8 +71,8 @@ describe('remote add', () => {
     await prepare('remote:add', 'prod --connect zk1 --via ssh://bastion --protect');
     const replace = async (line: string) => (await run('remote:add', `prod --connect zk2 --replace ${line}`)).stderr;
     expect(await replace('--via ssh://other --protect')).not.toContain('loses');
-    expect(await replace('--auth-file auth --dry-run')).toContain('would lose --protect, --via,');
-    expect(await replace('--auth-file auth')).toContain('loses --protect, --via,');
+    expect(await replace('--auth-file auth --dry-run')).toContain('would lose --via,');
+    expect(await replace('--auth-file auth')).toContain('loses --via,');
   });
 
   it('can be repeated, but changes a remote only with --replace', async () => {
@@ -83,7 +83,21 @@ describe('remote add', () => {
     expect((await run('remote:add', 'prod --connect zk2')).exitCode).toBe(4);
     expect(await listed()).toMatchObject([{ connect: 'zk1:2181', protected: true }]);
     await prepare('remote:add', 'prod --connect zk2 --replace');
-    expect(await listed()).toMatchObject([{ connect: 'zk2:2181', protected: false }]);
+    expect(await listed()).toMatchObject([{ connect: 'zk2:2181' }]);
+  });
+
+  it('keeps the protection of a replaced remote, even of a damaged one, until --no-protect', async () => {
+    const { prepare, listed, store } = await createRemoteWorld();
+    await store(JSON.stringify({ version: 1, remotes: { prod: { connect: 7, protect: true } } }));
+    for (const [flags, isProtected] of [
+      ['', true],
+      ['', true],
+      ['--no-protect', false],
+      ['', false],
+    ] as const) {
+      await prepare('remote:add', `prod --connect zk2 --replace ${flags}`);
+      expect(await listed()).toMatchObject([{ connect: 'zk2:2181', protected: isProtected }]);
+    }
   });
 
   it.each([

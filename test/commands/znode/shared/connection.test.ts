@@ -209,11 +209,11 @@ describe('credentials', () => {
     }
   });
 
-  it('are reported as empty if their file is, unless it is /dev/null', async () => {
+  it('are rejected if their file is empty, unless it is /dev/null', async () => {
     const file = join(folder, 'blank');
     await writeFile(file, '\n');
     const { exitCode, stderr } = await ls(['--connect', 'zoo:1', '--auth-file', file]);
-    expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: expect.stringContaining('blank" is empty') as string });
+    expect({ exitCode, stderr }).toEqual({ exitCode: 2, stderr: expect.stringContaining('blank" is empty') as string });
     expect((await ls(['--connect', 'zoo:1', '--auth-file', '/dev/null'])).stderr).toBe('');
   });
 
