@@ -28,7 +28,7 @@ import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 import { unlessAborted } from '../runtime/process/interruption.js';
 import { TARGET_FLAGS } from '../cli/flags/target/names.js';
-import { clusterArgumentWith } from '../cli/flags/target/cluster.js';
+import { clusterOrServersArgument } from '../cli/flags/target/cluster.js';
 import { logSinceFlag } from '../cli/flags/common/log-since.js';
 
 interface DoctorResult {
@@ -75,7 +75,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
     { description: 'Find the cause of a failure in a saved log', command: '<%= config.bin %> doctor --log zk-0.log' },
     { description: 'Print metrics for Prometheus', command: '<%= config.bin %> doctor --output prometheus' },
   ];
-  static override args = clusterArgumentWith('[default: ZKD_CONNECT, ZKD_CLUSTER, or the only ensemble]');
+  static override args = clusterOrServersArgument;
   static override flags = {
     deep: boolean({ summary: 'Also read and check all znodes.' }),
     log: string({

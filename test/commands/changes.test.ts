@@ -348,7 +348,9 @@ async function expectRejection(id: string, line: string): Promise<void> {
   expect(mutations).toEqual([]);
 }
 
-const CHANGING_WITH_SESSION = idsWhere(({ changes, flags }) => Boolean(changes) && flags['connect']?.env !== undefined);
+const CHANGING_WITH_SESSION = idsWhere(
+  ({ changes, flags }) => Boolean(changes) && flags['auth-file']?.env !== undefined,
+);
 /** Without --network, these commands take the ensemble from ZKD_CLUSTER, because they need its network. */
 const NETWORK = '--network zkd-zk';
 const SESSION_LINES: Readonly<Record<string, string>> = {
@@ -364,17 +366,6 @@ const SESSION_LINES: Readonly<Record<string, string>> = {
 };
 
 describe('if ZKD_CONNECT and ZKD_CLUSTER point to different ensembles', () => {
-  it.each([
-    ['containers:run', `${WEB} web:1`],
-    ['lb:up', 'web'],
-  ])('%s without --network uses ZKD_CLUSTER, and warns', async (id, line) => {
-    const world = await worldFor(id);
-    await world.up({ name: 'staging', explicitSettings: { size: 1, clientPort: 2281 } });
-    const { stdout, stderr } = await world.run(id, `${line} --dry-run`, { env: { ZKD_CONNECT: '127.0.0.1:2281' } });
-    expect(stdout).toContain('ensemble "zk"');
-    expect(stderr).toContain('ZKD_CONNECT, which points to "staging"');
-  });
-
   it.each(CHANGING_WITH_SESSION)('%s fails', async (id) => {
     const world = await worldFor(id);
     const scenario = WITH_DRY_RUN[id];

@@ -53,11 +53,9 @@ describe('a ZKD_CONNECT that points to another ensemble than ZKD_CLUSTER', () =>
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining('ZKD_TO_CONNECT points to ensemble "live"')]);
   });
 
-  it('causes a warning in a read-only command', async () => {
+  it('prevents a read', async () => {
     const { run } = await createTwoEnsembles();
-    const { exitCode, stdout, stderr } = await run('znode get /app', env);
-    expect({ exitCode, stdout }).toEqual({ exitCode: 0, stdout: 'old' });
-    expect(stderr).toMatch(/^Warning: ZKD_CONNECT points to .* This command reads "live"\n$/);
+    expect(await run('znode get /app', env)).toMatchObject({ exitCode: 2, stdout: '', sessions: [] });
   });
 
   it.each([

@@ -26,8 +26,10 @@ const TABLE: [line: string, ...expected: string[]][] = [
   [`ZKD_CONNECT=other ZKD_CLUSTER=zk ${READ} --cluster staging`, 'staging'],
   [`ZKD_CONNECT=other ZKD_CLUSTER=zk ${READ} --connect third`, 'third'],
   [`${READ} --connect other --cluster zk`, REJECTED],
-  // Variables that select different ensembles are good enough only for reading.
-  [`ZKD_CONNECT=${ZK} ZKD_CLUSTER=staging ${READ}`, 'zk'],
+  [`ZKD_CONNECT=:invalid ${READ} --cluster zk`, 'zk'],
+  // Variables that select different ensembles are an error.
+  [`ZKD_CONNECT=${ZK} ZKD_CLUSTER=staging ${READ}`, REJECTED],
+  [`ZKD_CONNECT=${ZK} ZKD_CLUSTER=staging doctor`, REJECTED],
   [`ZKD_CONNECT=${ZK} ZKD_CLUSTER=staging ${WRITE}`, REJECTED],
   [`ZKD_CONNECT=${ZK} ZKD_CLUSTER=staging ${WRITE} --cluster staging`, 'staging'],
   [`ZKD_CONNECT=${ZK} ZKD_CLUSTER=staging znode shell`, REJECTED],
@@ -73,8 +75,13 @@ const TABLE: [line: string, ...expected: string[]][] = [
   // Only the side that changes is protected.
   [`${COPY} --cluster zk --to-cluster vault`, REJECTED],
   [`${COPY} --cluster vault --to-cluster zk`, 'vault with TLS', 'zk'],
-  // A container needs the ensemble's network, so ZKD_CLUSTER overrides ZKD_CONNECT.
-  [`ZKD_CONNECT=${ZK} ZKD_CLUSTER=staging lb up web --dry-run`, 'staging'],
+  // A container needs the ensemble's network, so without --network both variables must select that ensemble.
+  [`ZKD_CONNECT=${STAGING} ZKD_CLUSTER=staging lb up web --dry-run`, 'staging'],
+  [`ZKD_CONNECT=${ZK} ZKD_CLUSTER=staging lb up web --dry-run`, REJECTED],
+  ['ZKD_CONNECT=other ZKD_CLUSTER=staging lb up web --dry-run', REJECTED],
+  [`ZKD_CONNECT=${STAGING}/app ZKD_CLUSTER=staging lb up web --dry-run`, REJECTED],
+  ['ZKD_CONNECT=other ZKD_CLUSTER=staging containers run --service web --port 80 nginx', REJECTED],
+  ['ZKD_CONNECT=other lb up web --dry-run --cluster staging', 'staging'],
   ['lb up web --dry-run --cluster far', REJECTED],
   // NAME overrides the variables, and conflicts with a flag that differs.
   [`ZKD_CONNECT=${ZK} ZKD_CLUSTER=zk cluster query srvr staging`, 'staging'],
@@ -82,14 +89,28 @@ const TABLE: [line: string, ...expected: string[]][] = [
   ['cluster query srvr staging --cluster staging', 'staging'],
   ['cluster query srvr staging --cluster zk', REJECTED],
   [`cluster query srvr staging --connect ${ZK}`, REJECTED],
-  // Commands that manage an ensemble ignore ZKD_CONNECT, and accept addresses or a remote only to check them.
-  [`ZKD_CONNECT=${ZK} ZKD_CLUSTER=staging cluster status`, 'staging'],
-  [`ZKD_CONNECT=${ZK} cluster status`, REJECTED],
+  // The commands that examine servers use ZKD_CONNECT too, and require that ZKD_CLUSTER agrees.
+  [`ZKD_CONNECT=${ZK} ZKD_CLUSTER=staging cluster status`, REJECTED],
+  ['ZKD_CONNECT=other ZKD_CLUSTER=staging cluster status', REJECTED],
+  [`ZKD_CONNECT=${STAGING} ZKD_CLUSTER=staging cluster status --via-command ${TUNNEL}`, REJECTED],
+  [`ZKD_CONNECT=${STAGING} ZKD_CLUSTER=staging cluster status`, 'staging'],
+  [`ZKD_CONNECT=${STAGING} cluster status`, 'staging'],
+  [`ZKD_CONNECT=${STAGING} ZKD_TLS_CA=missing.pem cluster status`, 'staging'],
+  ['ZKD_CONNECT=other ZKD_TLS_CA=missing.pem cluster status', REJECTED],
+  ['ZKD_CONNECT=other ZKD_AUTH_FILE=missing cluster status', REJECTED],
+  ['ZKD_CONNECT=other ZKD_CLUSTER=zk cluster status staging', 'staging'],
+  ['ZKD_CONNECT=:invalid cluster status staging', 'staging'],
   [`ZKD_CLUSTER=zk cluster status --connect ${STAGING}`, 'staging'],
   [`ZKD_CLUSTER=zk ZKD_TLS_CA=ca.pem cluster status staging`, 'staging'],
   ['cluster status staging --tls-ca ca.pem', REJECTED],
   ['ZKD_TLS_CA=missing.pem cluster status --connect other', REJECTED],
   [`cluster wait staging --connect ${ZK}`, REJECTED],
+  // Only a flag selects other servers for a command that changes their files.
+  ['ZKD_CONNECT=other cluster purge --dry-run', REJECTED],
+  ['ZKD_CONNECT=other cluster rescue --runbook recover.sh', REJECTED],
+  ['ZKD_CONNECT=other cluster restore zk.tar.gz --replace', REJECTED],
+  // The other `cluster` commands have no --connect, and take only a name.
+  [`ZKD_CONNECT=${ZK} ZKD_CLUSTER=staging cluster start`, 'staging'],
   ['cluster ps prod', REJECTED],
 ];
 

@@ -84,7 +84,7 @@ describe('an unknown command', () => {
     ['containers:stats', 'docker stats CONTAINER'],
     ['cluster:compact', 'To remove old snapshots and transaction logs: zkd cluster purge NAME'],
     ['clients', 'zkd session ls --cluster NAME'],
-    ['backup:zk', 'zkd cluster backup FILE --cluster NAME'],
+    ['backup:zk', 'zkd cluster backup NAME FILE'],
     ['containers:maint:web', 'zkd containers drain CONTAINER'],
     ['template', 'zkd config render TEMPLATE --out FILE'],
   ])('of another tool, %s, first suggests %s', async (id, pointer) => {

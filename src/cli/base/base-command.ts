@@ -14,6 +14,7 @@ import type { Failure } from '../failure.js';
 import { explainFlags } from '../flags/common/explained.js';
 import { isAbsence, USE_MISSING_OK, type Absence } from '../flags/common/missing-ok.js';
 import { engineChoice, engineOfRemote, type EngineFlagValues } from '../flags/target/engine.js';
+import { hasEnsembleArgument } from '../flags/target/names.js';
 import { explainFailure } from '../hints/explain-failure.js';
 import { checkDryRunVariable } from '../input/dry-run-variable.js';
 import type { FlagDefinitions } from '../input/invocation.js';
@@ -21,7 +22,7 @@ import { parseInput } from '../input/parse-input.js';
 import { rejectUnreadVariables } from '../input/unread-variables.js';
 import { readTarget } from '../output/target-flags.js';
 import { withRaisedLimit } from '../probe-limit.js';
-import { findEnsemblesAt } from '../target/ensemble-variables.js';
+import { queryOptionalEngine } from '../target/ensemble-variables.js';
 import { FIRST_SIDE } from '../target/side.js';
 import { Targets } from '../target/targets.js';
 import { Confirmations } from './confirmations.js';
@@ -103,13 +104,18 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
       invocation,
       output,
       flags,
-      args,
+      argument: this.findEnsembleArgument(args),
       isChanging: () => this.isChanging,
       onlyReads: this.onlyReads,
       engine: (side) => (side === FIRST_SIDE ? this.engine() : this.#engineOfSecondSide()),
-      findEnsemblesAt: (servers) => findEnsemblesAt(servers, this.#engineOfFlags, context),
+      queryOptionalEngine: (query) => queryOptionalEngine(this.#engineOfFlags, context, query),
       interruption: () => this.interruption(),
     });
+  }
+
+  /** Returns the argument that names the ensemble or the remote, if the command line has one. */
+  protected findEnsembleArgument(args: Values): string | undefined {
+    return hasEnsembleArgument(this.invocation.command) ? (args['name'] as string | undefined) : undefined;
   }
 
   /** The ZooKeepers that the flags select. Use this only after `parse`. */

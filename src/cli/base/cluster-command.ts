@@ -1,16 +1,16 @@
 /** The base class of the `cluster` commands: selects the ensemble and shows progress. */
-import { hasMemberAt, setRecordListener, explicitName } from '../../cluster/index.js';
+import { explicitName } from '../../cluster/index.js';
 import type { UpContext } from '../../cluster/index.js';
 import type { ActionContext } from '../../action-context.js';
-import type { EndpointOptions, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { ZkdCommand } from './base-command.js';
 import type { Failure } from '../failure.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { clusterFlag } from '../flags/target/cluster.js';
 import { engineFlags } from '../flags/target/engine.js';
-import { type Suggestion } from '../../runtime/text/suggestion.js';
-import { ignoredConnectWarning, readIgnoredConnect } from '../target/ignored-connect.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { formatConnectString } from '../../zookeeper/index.js';
+import { connectOfVariable } from '../target/selection.js';
 
 /** The parsed input of a command whose argument is the name of the ensemble. */
 interface ClusterInput {
@@ -21,13 +21,6 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
   static override baseFlags = { ...ZkdCommand.baseFlags, ...clusterFlag, ...engineFlags };
 
   #hasNamedEngine = false;
-  #hasComparedConnect = false;
-
-  protected override async engine(choice?: EndpointOptions): Promise<Engine> {
-    const engine = await super.engine(choice);
-    this.#warnIfConnectDiffers(engine);
-    return engine;
-  }
 
   protected override async toFailure(error: Error): Promise<Failure<Suggestion>> {
     const { invocation, argv, context, output } = this;
@@ -43,15 +36,22 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     return super.toFailure(explained);
   }
 
-  /** Compares an ignored ZKD_CONNECT with the ensemble as soon as the command reads that, and so before any change. */
-  #warnIfConnectDiffers(engine: Engine): void {
-    const connect = readIgnoredConnect(this.invocation, this.context.env);
+  /**
+   * Selects the managed ensemble whose address ZKD_CONNECT is. Rejects with `usage` for other servers, because a
+   * variable must not lead to their files. `withFlag` is the command that works on them, without its target.
+   */
+  protected async requireFlagForOtherServers(withFlag: readonly string[], { isRestore = false } = {}): Promise<void> {
+    await this.targets.selectEnsembleOfConnect({ isRestore });
+    const connect = connectOfVariable(this.targets.selection);
     if (!connect) return;
-    setRecordListener(engine, (observed) => {
-      if (this.#hasComparedConnect || observed.name !== this.targets.ensembleWithoutArgument) return;
-      this.#hasComparedConnect = true;
-      if (!hasMemberAt(engine, observed, connect.servers))
-        this.output.printUrgentWarning(ignoredConnectWarning(observed.name, connect));
+    const { command } = this.invocation;
+    const address = formatConnectString(connect);
+    const message = `zkd has found no ensemble of its own at ZKD_CONNECT (${address}), and "zkd ${command}" needs --connect for other servers`;
+    throw new ZkdError('usage', message, {
+      suggestions: [
+        cmd`zkd ${command.split(' ')} ${withFlag} --connect ${address}`,
+        'For an ensemble on this engine, pass its name',
+      ],
     });
   }
 

@@ -8,7 +8,7 @@ import { withImplied } from '../output/suggestion.js';
 import { ACCESS_FLAGS, withEngine, type TargetFlags } from '../output/target-flags.js';
 import { remoteDocument } from '../render/remotes.js';
 import type { Target } from '../target/target.js';
-import { isExternal } from '../target/selection.js';
+import { connectOfVariable, isExternal } from '../target/selection.js';
 import { ClusterCommand } from './cluster-command.js';
 import { SERVER_FLAGS } from '../flags/target/names.js';
 
@@ -30,6 +30,12 @@ function remoteOf(target: Target): RunbookRemote | undefined {
   return { name, isProtected, settings: Object.fromEntries(fields) };
 }
 
+function rejectChroot(chroot: string | null, source: string): void {
+  if (chroot === null) return;
+  const message = `A recovery replaces the data of the whole ensemble, not only of the chroot ${chroot} of ${source}`;
+  throw new ZkdError('usage', message, { suggestions: ['Select the servers without a chroot'] });
+}
+
 export abstract class RecoveryCommand<Result extends object> extends ClusterCommand<Result | RunbookResult> {
   // For a remote, these commands only write a file.
   static override changesOnlyFiles = true;
@@ -37,6 +43,15 @@ export abstract class RecoveryCommand<Result extends object> extends ClusterComm
   /** Whether a flag on the command line is about servers that zkd does not manage. */
   protected get hasExternalFlags(): boolean {
     return ['runbook', ...SERVER_FLAGS, ...ACCESS_FLAGS].some(this.targets.selection.isExplicit);
+  }
+
+  /** Applies ZKD_CONNECT. `words` are the arguments and flags that a runbook for other servers would need. */
+  protected async selectServers(words: readonly string[], options?: { readonly isRestore: boolean }): Promise<void> {
+    const { selection } = this.targets;
+    // With ZKD_CLUSTER, the user has named the whole ensemble.
+    if (selection.cluster === undefined) rejectChroot(connectOfVariable(selection)?.chroot ?? null, 'ZKD_CONNECT');
+    const runbook = this.invocation.explicitValueOf('runbook') ?? 'recover.sh';
+    await this.requireFlagForOtherServers([...words, '--runbook', runbook], options);
   }
 
   protected async writeRunbook(recovery: Recovery, runbook: string | undefined): Promise<RunbookResult> {
@@ -77,14 +92,7 @@ export abstract class RecoveryCommand<Result extends object> extends ClusterComm
           suggestions: ['For an ensemble that zkd manages, run the same command without them'],
         },
       );
-    if (chroot !== null)
-      throw new ZkdError(
-        'usage',
-        `A recovery replaces the data of the whole ensemble, not only of the chroot ${chroot}`,
-        {
-          suggestions: ['Select the servers without a chroot'],
-        },
-      );
+    rejectChroot(chroot, 'the target');
     if (file !== undefined) return file;
     throw new ZkdError(
       'usage',

@@ -15,8 +15,6 @@ export interface TargetFlagNames {
   readonly flags: readonly string[];
   /** Those of them that take no value. */
   readonly switches: readonly string[];
-  /** Those of them that read an environment variable. */
-  readonly flagsWithVariable: readonly string[];
 }
 
 /** The commands that have the same target flags, keyed by a name such as `znode acl get`. */
@@ -58,7 +56,6 @@ function targetFlagsOf({ flags }: ManifestCommand): TargetFlagNames {
   return {
     flags: names,
     switches: names.filter((name) => flags[name]?.type === 'boolean'),
-    flagsWithVariable: names.filter((name) => flags[name]?.env !== undefined),
   };
 }
 

@@ -52,7 +52,7 @@ function connectionPage({ sharedFlags }: Catalogue): Page {
       ],
     },
     {
-      text: 'A flag overrides a variable, and ZKD_CONNECT overrides ZKD_CLUSTER. Commands that manage the containers of an ensemble take only its name. --help-all shows which of these flags a command has.',
+      text: 'A name or a flag overrides the variables. Every command with --connect reads ZKD_CONNECT, and fails if ZKD_CLUSTER is another ensemble. The other cluster commands take only a name. --help-all shows which of these flags a command has.',
     },
     section('TARGET'),
     section('CREDENTIALS'),

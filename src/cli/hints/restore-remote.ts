@@ -21,7 +21,7 @@ export function remoteTargetError(name: string, file: string | undefined): ZkdEr
 }
 
 export function remoteSourceError(name: string): ZkdError {
-  const backUp = cmd`zkd cluster backup ${`${name}.tar.gz`} --cluster ${name}`;
+  const backUp = cmd`zkd cluster backup ${name} ${`${name}.tar.gz`}`;
   return new ZkdError('usage', `"${name}" is a remote, and --from-cluster reads only ensembles on this engine`, {
     suggestions: [advice`Back it up, and then pass the file in place of --from-cluster: ${backUp}`],
     details: { remote: name },

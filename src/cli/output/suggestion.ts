@@ -68,12 +68,12 @@ const isChanging = (command: ZkdCommandLine): boolean => makesChanges(command, c
 
 const takesTwoSides = ({ flags }: ZkdCommandLine): boolean => flags.includes('to-connect');
 
-/** Whether the command works on any ZooKeeper by default. The others prefer the ensembles that zkd manages. */
-const readsConnectVariable = ({ flagsWithVariable }: ZkdCommandLine): boolean => flagsWithVariable.includes('connect');
+/** Whether the command works on any ZooKeeper in the same way. The others prefer the ensembles that zkd manages. */
+const opensSession = ({ flags }: ZkdCommandLine): boolean => flags.includes('cluster') && flags.includes('auth-file');
 
 /** Whether the command, such as `cluster status`, names no ensemble yet and could take addresses in place of one. */
 const takesAddressesForName = (command: ZkdCommandLine): boolean =>
-  command.flags.includes('connect') && !readsConnectVariable(command) && !namesEnsemble(command);
+  command.flags.includes('connect') && !opensSession(command) && !namesEnsemble(command);
 
 /** Whether the command has the name of an ensemble, as its NAME argument or in `--cluster`. */
 function namesEnsemble({ args, namePosition }: ZkdCommandLine): boolean {
@@ -114,7 +114,7 @@ function selectsByName(command: ZkdCommandLine, flags: TargetFlags): boolean {
   const { cluster, connect } = flags;
   const discoveryFlag = findDiscoveryFlag(flags);
   if (discoveryFlag && command.flags.includes(discoveryFlag) && !namesEnsemble(command)) return false;
-  if (readsConnectVariable(command) || SERVER_FLAGS.some((name) => command.args.includes(`--${name}`))) return false;
+  if (opensSession(command) || SERVER_FLAGS.some((name) => command.args.includes(`--${name}`))) return false;
   const getsAddresses = takesAddressesForName(command) && connect !== undefined && cluster === undefined;
   return !getsAddresses;
 }

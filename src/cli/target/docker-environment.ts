@@ -75,7 +75,7 @@ function describeUnpublished({ container: { name, ports }, port }: ContainerServ
     };
   return {
     cause: `${name} does not publish its client port ${port}`,
-    fix: advice`Publish the client port. That replaces the container, so save its data first: ${cmd`zkd cluster backup zookeeper.tar.gz`}`,
+    fix: advice`Publish the client port. That replaces the container, so save its data first: ${cmd`zkd cluster backup --output zookeeper.tar.gz`}`,
   };
 }
 

@@ -8,6 +8,7 @@ import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import type { ServerAddress } from '../../zookeeper/index.js';
 import type { CommandContext } from '../command-context.js';
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
+import type { TargetContext } from './resolve-target.js';
 import { variableOf, type Side } from './side.js';
 
 /** How long to wait for the engine. An unresponsive engine must not delay a command that does not otherwise need it. */
@@ -16,12 +17,11 @@ const ENGINE_TIMEOUT_MS = 3000;
 /** Returns the ensembles that have one of these servers, or an empty list if no engine is available. */
 export async function findEnsemblesAt(
   servers: readonly ServerAddress[],
-  choice: EndpointOptions,
-  context: CommandContext,
+  query: TargetContext['queryOptionalEngine'],
 ): Promise<AddressOwner[]> {
   const loading = import('./managed.js');
   const search = async (engine: Engine): Promise<AddressOwner[]> => (await loading).findAddressOwners(engine, servers);
-  return (await queryOptionalEngine(choice, context, search)) ?? [];
+  return (await query(search)) ?? [];
 }
 
 /** Returns the result of `query`, or undefined if no engine responds in time. */

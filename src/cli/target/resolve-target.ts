@@ -6,26 +6,34 @@ import type { DockerRequest } from '../../servers/containers/index.js';
 import type { KubeRequest } from '../../servers/kubernetes/index.js';
 import { findRemote } from '../../servers/remotes/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { formatConnectString, type ConnectTarget, type ServerAddress } from '../../zookeeper/index.js';
+import {
+  formatConnectString,
+  type ConnectTarget,
+  type FourLetterProbe,
+  type ServerAddress,
+} from '../../zookeeper/index.js';
 import { explainMissingContainers, listRemoteNames } from '../hints/remotes.js';
 import { resolveTls } from './credentials.js';
 import { variableConflictError } from './ensemble-variables.js';
 import { parseKubeRequest } from './kube.js';
 import { checkExecVia, parseRoute, rejectOtherRoutes, rejectWithoutConnect } from './route.js';
-import type { Selection } from './selection.js';
+import { hasAccessFlags, type Selection } from './selection.js';
 import { asEnsemble, type FoundServers, type Target } from './target.js';
 import { describeEngine } from '../flags/target/engine.js';
 import { TARGET_FLAGS } from '../flags/target/names.js';
 
 export interface TargetContext {
   readonly env: NodeJS.ProcessEnv;
-  /** Returns whether the command makes changes, which it must not do if its target is in doubt. */
+  /** Returns whether the command makes changes. */
   isChanging(): boolean;
   /** Whether nothing can change through the command, not even by a program that it runs or gives variables to. */
   readonly onlyReads: boolean;
   engine(): Promise<Engine>;
   /** Returns the ensembles that have a running member at one of these addresses, or none without an engine. */
   findEnsemblesAt(servers: readonly ServerAddress[]): Promise<AddressOwner[]>;
+  /** Returns the result of `query`, or undefined if no engine responds within a few seconds. */
+  queryOptionalEngine<T>(query: (engine: Engine) => Promise<T>): Promise<T | undefined>;
+  readonly probe: FourLetterProbe;
   findKubeServers(request: KubeRequest, chroot: string | null): Promise<FoundServers>;
   findDockerServers(request: Omit<DockerRequest, 'interruption'>, chroot: string | null): Promise<FoundServers>;
   warn(text: string): void;
@@ -71,7 +79,9 @@ export async function resolveTarget(selection: Selection, context: TargetContext
     return { ...common, kind: 'addresses', connect, namedCluster, confirmedCluster: ensemble, name };
   }
   rejectWithoutConnect(access, side);
-  if (tls && !selection.logsIn) throw new ZkdError('usage', 'The TLS flags require --connect');
+  // The variables for TLS are those of a client, and do not apply to a check by the ensemble's name.
+  if (tls && !selection.logsIn && hasAccessFlags(selection))
+    throw new ZkdError('usage', 'The TLS flags require --connect');
   return asEnsemble(common, await chooseEnsemble(selection, context));
 }
 
@@ -95,10 +105,7 @@ async function compareVariables(
   const owners = await context.findEnsemblesAt(servers);
   const otherOwner = owners.find(({ name }) => name !== cluster);
   if (!otherOwner) return owners[0]?.name;
-  const conflict = variableConflictError({ owner: otherOwner.name, cluster, chroot, side });
-  if (context.isChanging()) throw conflict;
-  context.warn(`${conflict.message}. This command reads "${otherOwner.name}"`);
-  return undefined;
+  throw variableConflictError({ owner: otherOwner.name, cluster, chroot, side });
 }
 
 /**

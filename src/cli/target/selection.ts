@@ -19,7 +19,7 @@ export interface SelectionInput {
   readonly isExplicit: (flag: string) => boolean;
   /** Whether the command works on any ZooKeeper, and not only on the ensembles that zkd manages. */
   readonly acceptsAddresses: boolean;
-  /** Whether the command logs in. If it does not, it only checks the servers, and needs no credentials. */
+  /** Whether the command has flags for a login. The others prefer to work on a managed ensemble by its name. */
   readonly logsIn: boolean;
   readonly env: NodeJS.ProcessEnv;
 }
@@ -43,13 +43,15 @@ export interface Selection extends Pick<SelectionInput, 'argument' | 'logsIn'> {
 }
 
 /** The parsed flags of one side, without their prefix. */
-interface SideFlags extends Pick<Selection, 'side' | 'isExplicit' | 'cluster' | 'connect' | 'docker' | 'access'> {
+interface SideFlags extends Pick<Selection, 'side' | 'isExplicit' | 'cluster' | 'docker' | 'access'> {
+  /** It is not parsed yet, because an invalid variable does not matter if it is overridden. */
+  readonly connect: string | undefined;
   readonly isPlain: boolean;
 }
 
 /** Returns the selection of one side. For the second side, pass the selection of the `first`. */
 export function readSelection(side: Side, input: SelectionInput, first?: Selection): Selection {
-  const { argument, acceptsAddresses, logsIn } = input;
+  const { argument, acceptsAddresses, logsIn, env } = input;
   const flags = readSideFlags(side, input);
   const { isExplicit, cluster, docker } = flags;
   const common = { side, argument, logsIn, isExplicit, cluster, docker };
@@ -66,11 +68,13 @@ export function readSelection(side: Side, input: SelectionInput, first?: Selecti
   // A name, --docker or --kube on the command line overrides ZKD_CONNECT. If both come from variables, the connection
   // string wins, because it also works without an engine.
   const isTargetExplicit = argument !== undefined || TARGET_FLAGS.some(isExplicit);
-  const connect = isTargetExplicit && !isExplicit('connect') ? undefined : flags.connect;
+  const connect = isTargetExplicit && !isExplicit('connect') ? undefined : parseConnect(flags);
   const { access } = flags;
   const readConfig = clientConfigSource(access['client-config']);
-  const variable = logsIn && side === FIRST_SIDE ? 'ZKD_AUTH' : undefined;
-  const credentials = { ...loginOf(access), variable, readConfig };
+  const variable = side === FIRST_SIDE ? 'ZKD_AUTH' : undefined;
+  // A command without flags for a login takes it from the variables if it takes the servers from there.
+  const ofVariables = connect && !isExplicit('connect') ? { file: env['ZKD_AUTH_FILE'] || undefined, variable } : {};
+  const credentials = { ...(logsIn ? { ...loginOf(access), variable } : ofVariables), readConfig };
   const ownTls = mayUseTls(access)
     ? { side, files: access, readConfig, passphraseVariable: variableOf(side, 'tls-passphrase') }
     : undefined;
@@ -85,6 +89,14 @@ export function isExternal({ remote, connect, docker, access }: Selection): bool
   return remote !== undefined || selectsServers({ ...access, connect, docker });
 }
 
+/** Returns the connection string if it comes from the variable. */
+export function connectOfVariable({ remote, connect, isExplicit }: Selection): ConnectTarget | undefined {
+  return remote || isExplicit('connect') ? undefined : connect;
+}
+
+/** Returns whether a flag on the command line says how to reach the servers, such as `--via` or `--tls-ca`. */
+export const hasAccessFlags = ({ isExplicit }: Selection): boolean => ACCESS_SETTINGS.some(isExplicit);
+
 /** Returns the selection as if the command line had `--cluster` in place of `--docker`. */
 export function withClusterFlag(selection: Selection, cluster: string): Selection {
   const { side, tls } = selection;
@@ -94,6 +106,16 @@ export function withClusterFlag(selection: Selection, cluster: string): Selectio
 
 function loginOf(access: AccessSettings): CredentialSource {
   return { file: access['auth-file'], serverPrincipal: access['server-principal'] };
+}
+
+function parseConnect({ side, connect, isExplicit }: SideFlags): ConnectTarget | undefined {
+  if (connect === undefined) return undefined;
+  try {
+    return parseConnectString(connect);
+  } catch (error) {
+    if (isExplicit('connect') || !(error instanceof ZkdError)) throw error;
+    throw error.with({ message: `${error.message} (--${side}connect is set by ${variableOf(side, 'connect')})` });
+  }
 }
 
 function chrootOf(connect: ConnectTarget | undefined, { chroot = '/' }: AccessSettings): string | null {
@@ -106,7 +128,7 @@ function readSideFlags(side: Side, { flags, isExplicit }: SelectionInput): SideF
     side,
     isExplicit: (flag) => isExplicit(`${side}${flag}`),
     cluster: flags[`${side}cluster`] as string | undefined,
-    connect: flags[`${side}connect`] as ConnectTarget | undefined,
+    connect: flags[`${side}connect`] as string | undefined,
     docker: flags[`${side}docker`] as string | undefined,
     access: Object.fromEntries(ACCESS_SETTINGS.map((setting) => [setting, flags[`${side}${setting}`]])),
     isPlain: flags[`${side}plain`] === true,

@@ -12,14 +12,14 @@ export async function selectForRemoval(services: readonly string[], targets: Tar
   const { side, access, remote, cluster, connect, isExplicit } = targets.selection;
   if (remote || TARGET_FLAGS.some(isExplicit) || parseRoute(access, side)) return;
   if (cluster !== undefined && connect) {
-    if (await needsName(services, cluster, connect, targets)) await targets.selectForContainer(undefined);
+    if (await needsName(services, cluster, connect, targets)) await targets.selectNamedEnsemble(cluster, connect);
   } else if (cluster === undefined && !connect) {
     const owner = await findFormerDefault(services, await targets.context.engine());
     if (owner !== undefined) targets.selectEnsemble(owner);
   }
 }
 
-/** Returns whether only ZKD_CLUSTER can find the services, although ZKD_CONNECT is set, too. */
+/** Returns whether only ZKD_CLUSTER can find the services, because its ensemble does not serve at ZKD_CONNECT. */
 async function needsName(
   services: readonly string[],
   cluster: string,
@@ -27,12 +27,12 @@ async function needsName(
   { context }: Targets,
 ): Promise<boolean> {
   const owners = await context.findEnsemblesAt(servers);
-  if (chroot === null && owners.some(({ name }) => name === cluster)) return false;
+  if (owners.some(({ name }) => name === cluster)) return false;
   const engine = await context.engine();
   const created = await listCreationTargets(services, engine);
   const byAddress = created.filter((target) => target.cluster === undefined);
   if (byAddress.some(({ connect }) => sharesServer(connect?.servers ?? [], servers))) return false;
-  if (created.some((target) => target.cluster === cluster)) return true;
+  if (created.some((target) => target.cluster === cluster)) return chroot === null;
   // A repeated clean-up has nothing to remove, and must not fail on the addresses of the removed ensemble.
   return byAddress.length === 0 && !(await listClusterNames(engine)).includes(cluster);
 }

@@ -14,6 +14,7 @@ import type { Output } from '../output/output.js';
 import { OTHER_SIDE_FLAGS } from '../output/target-flags.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { readTargetAccess, type AccessContext, type AccessOptions } from './access.js';
+import { findEnsemblesAt } from './ensemble-variables.js';
 import { findKubeServers } from './kube.js';
 import {
   chooseEnsemble,
@@ -24,24 +25,24 @@ import {
 } from './resolve-target.js';
 import { rejectOtherEngine } from './remote-engine.js';
 import { parseRoute } from './route.js';
-import { readSelection, withClusterFlag, type Selection } from './selection.js';
+import { connectOfVariable, hasAccessFlags, readSelection, withClusterFlag, type Selection } from './selection.js';
 import { FIRST_SIDE, SECOND_SIDE, type Side } from './side.js';
 import { describeTarget, equivalentEnsembleOf, type Target } from './target.js';
 import { Tunnels } from './tunnels.js';
-import { dependsOnFolder, hasEnsembleArgument, findDiscoveryFlag, TARGET_FLAGS } from '../flags/target/names.js';
+import { dependsOnFolder, findDiscoveryFlag, TARGET_FLAGS } from '../flags/target/names.js';
 import { usesRegistry } from '../output/suggestion.js';
-import { readIgnoredConnect, suggestConnectFlag } from './ignored-connect.js';
-import { withManagedFipsAdvice } from '../../zookeeper/index.js';
+import { withManagedFipsAdvice, type ConnectTarget } from '../../zookeeper/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-export interface TargetsOptions extends Pick<TargetContext, 'isChanging' | 'onlyReads' | 'findEnsemblesAt'> {
+export interface TargetsOptions extends Pick<TargetContext, 'isChanging' | 'onlyReads' | 'queryOptionalEngine'> {
   readonly engine: (side: Side) => Promise<Engine>;
   readonly context: CommandContext;
   readonly invocation: Invocation;
   readonly output: Output;
-  /** The parsed flags and arguments. */
+  /** The parsed flags. */
   readonly flags: Readonly<Record<string, unknown>>;
-  readonly args: Readonly<Record<string, unknown>>;
+  /** The argument that names an ensemble or a remote. */
+  readonly argument: string | undefined;
   readonly interruption: () => AbortSignal;
 }
 
@@ -53,8 +54,6 @@ const COMMAND_ENDED = new ZkdError('interrupted', 'The command has ended');
 export class Targets {
   /** What the functions that examine a target need. */
   readonly context: AccessContext;
-  /** The selected ensemble, unless an argument names it. */
-  ensembleWithoutArgument: string | undefined;
   readonly #options: TargetsOptions;
   readonly #tunnels = new Tunnels();
   /** Aborts at the end of the command, which stops every kubectl that is still running. */
@@ -67,15 +66,14 @@ export class Targets {
   #ensembleName: string | undefined;
 
   constructor(options: TargetsOptions) {
-    const { context, invocation, output, flags, args } = options;
+    const { context, invocation, output, flags } = options;
     const { env, shell } = context;
     this.#options = options;
     this.context = this.#contextOf(FIRST_SIDE);
     const acceptsAddresses = shell !== undefined || (invocation.accepts('docker') && invocation.accepts('cluster'));
     const logsIn = shell !== undefined || invocation.accepts('auth-file');
     const input = { flags, isExplicit: invocation.isExplicit, acceptsAddresses, logsIn, env };
-    const argument =
-      acceptsAddresses && hasEnsembleArgument(invocation.command) ? (args['name'] as string | undefined) : undefined;
+    const argument = acceptsAddresses ? options.argument : undefined;
     this.#firstSelection = shell?.target.selection ?? readSelection(FIRST_SIDE, { ...input, argument });
     const hasSecondSide = TARGET_FLAGS.some((name) => flags[`to-${name}`] !== undefined);
     this.#secondSelection = hasSecondSide ? readSelection(SECOND_SIDE, input, this.#firstSelection) : undefined;
@@ -95,7 +93,9 @@ export class Targets {
       isChanging: options.isChanging,
       onlyReads: options.onlyReads,
       engine: () => options.engine(side),
-      findEnsemblesAt: options.findEnsemblesAt,
+      queryOptionalEngine: options.queryOptionalEngine,
+      findEnsemblesAt: (servers) => findEnsemblesAt(servers, options.queryOptionalEngine),
+      probe: context.queryServer,
       findKubeServers: (request, chroot) => {
         rejectOnWindows(context.platform, '--kube', 'shell');
         const signal = AbortSignal.any([options.interruption(), this.#end.signal]);
@@ -166,7 +166,30 @@ export class Targets {
 
   /** Returns the command's target, or the first one if it has two. */
   async first(): Promise<Target> {
-    return this.#options.context.shell?.target.resolved ?? this.#first.get(() => this.#resolve(this.#firstSelection));
+    return this.#options.context.shell?.target.resolved ?? this.#first.get(() => this.#resolveFirst());
+  }
+
+  async #resolveFirst(): Promise<Target> {
+    if (!this.#firstSelection.logsIn) await this.selectEnsembleOfConnect();
+    return this.#resolve(this.#firstSelection);
+  }
+
+  /**
+   * Lets ZKD_CONNECT select the managed ensemble whose address it is, unless a flag says how to reach its servers.
+   * Rejects with `usage` if ZKD_CLUSTER names another ensemble.
+   */
+  async selectEnsembleOfConnect({ isRestore = false } = {}): Promise<void> {
+    const selection = this.#firstSelection;
+    const { cluster, access, side } = selection;
+    const connect = connectOfVariable(selection);
+    if (!connect) return;
+    const { confirmVariables, findEnsembleAt, otherServersError } = await import('./connect-variable.js');
+    // Behind a tunnel, the same addresses belong to other servers.
+    if (cluster !== undefined && parseRoute(access, side)) throw otherServersError(cluster, connect);
+    if (cluster !== undefined) await confirmVariables({ cluster, connect, isRestore }, this.context);
+    if (hasAccessFlags(selection)) return;
+    const name = cluster ?? (await findEnsembleAt(connect, this.context));
+    if (name !== undefined) this.selectEnsemble(name);
   }
 
   /** Returns the target that a flag such as `--to-connect` selects, or undefined if none is set. */
@@ -211,9 +234,10 @@ export class Targets {
   /** Records the selected ensemble, so that suggested commands select it too, whatever the variables contain. */
   #recordEnsemble(name: string, { side, argument, cluster }: Selection): void {
     const { suggestions } = this.#options.output;
-    this.ensembleWithoutArgument = argument === undefined ? name : undefined;
     suggestions.imply(`${side}connect`, undefined);
-    if ((argument ?? cluster) === undefined) suggestions.useDefault(`${side}cluster`, name);
+    // A command without --connect ignores ZKD_CONNECT, but a command that it suggests may not.
+    const isDefault = (argument ?? cluster) === undefined && !this.context.env['ZKD_CONNECT'];
+    if (isDefault) suggestions.useDefault(`${side}cluster`, name);
     else suggestions.imply(`${side}cluster`, name);
   }
 
@@ -245,12 +269,12 @@ export class Targets {
   }
 
   /**
-   * Adapts the selection to a command whose container connects to ZooKeeper by itself. Without a `network`, ZKD_CLUSTER
-   * then overrides ZKD_CONNECT, because only the name identifies the ensemble's network. Call this before `first`.
+   * Adapts the selection to a command whose container connects to ZooKeeper by itself. Only the name identifies the
+   * ensemble's network, so without a `network`, both variables must select that ensemble. Call this before `first`.
    */
   async selectForContainer(network: string | undefined): Promise<void> {
     const selection = this.#firstSelection;
-    const { side, access, remote, cluster, connect, docker, isExplicit } = selection;
+    const { side, access, remote, cluster, docker } = selection;
     const flag = findDiscoveryFlag({ ...access, docker });
     if (flag !== undefined || parseRoute(access, side)) {
       const way = flag === undefined ? 'a tunnel' : `--${flag}`;
@@ -261,20 +285,24 @@ export class Targets {
         docker === undefined ? [] : ['Select the servers with --connect HOST:PORT and --network NAME'];
       throw new ZkdError('usage', message, { suggestions });
     }
-    if (remote || cluster === undefined || !connect || network !== undefined || isExplicit('connect')) return;
-    this.#firstSelection = { ...selection, connect: undefined, chroot: null };
-    this.#recordEnsemble(cluster, selection);
-    const owners = await this.context.findEnsemblesAt(connect.servers);
-    const otherOwner = owners.find(({ name }) => name !== cluster);
-    if (!otherOwner) return;
-    this.context.warn(
-      `This command uses ZKD_CLUSTER, which is "${cluster}", but most other commands use ZKD_CONNECT, which points to "${otherOwner.name}"`,
-    );
+    const connect = connectOfVariable(selection);
+    if (cluster === undefined || !connect || network !== undefined) return;
+    const { chrootError } = await import('./connect-variable.js');
+    if (connect.chroot !== null) throw chrootError(cluster, connect.chroot);
+    await this.selectNamedEnsemble(cluster, connect);
+  }
+
+  /** Selects the ensemble in ZKD_CLUSTER by its name. Rejects with `usage` if ZKD_CONNECT selects other servers. */
+  async selectNamedEnsemble(cluster: string, connect: ConnectTarget): Promise<void> {
+    const { confirmVariables } = await import('./connect-variable.js');
+    await confirmVariables({ cluster, connect }, this.context);
+    this.selectEnsemble(cluster);
   }
 
   /** Selects an ensemble as `--cluster` would. Call this before `first`. */
   selectEnsemble(name: string): void {
-    this.#firstSelection = withClusterFlag(this.#firstSelection, name);
+    this.#firstSelection = withClusterFlag({ ...this.#firstSelection, connect: undefined, chroot: null }, name);
+    this.#recordEnsemble(name, this.#firstSelection);
   }
 
   /** Creates a connection. The servers are looked up each time, because the members or ports may have changed. */
@@ -297,10 +325,8 @@ export class Targets {
     return explaining.catch(ignoreError('The engine is not needed to report an outage', { fallback: advised }));
   }
 
-  /** Returns the error with what is known about the remotes and an ignored ZKD_CONNECT. */
+  /** Returns the error with what is known about the remotes. */
   explain(error: ZkdError): ZkdError {
-    const ignored = 'clusters' in error.details && readIgnoredConnect(this.#options.invocation, this.context.env);
-    if (ignored) return error.with({ suggestions: [suggestConnectFlag(ignored), ...error.suggestions] });
     const sides = { first: this.#firstSelection.remote, second: this.#secondSelection?.remote };
     const explained = explainRemoteCredentials(error, { ...sides, hasSecondSide: this.hasSecondSide });
     if (this.#ensembleName === undefined) return explained;

@@ -1,10 +1,10 @@
 /** Finds out which ensembles the addresses of a connection string belong to. Queries only the engine. */
 import { isUp, type Engine } from '../../engine/index.js';
 import { formatServer, type ServerAddress } from '../../zookeeper/index.js';
+import { ALIAS_PORT } from '../model/alias.js';
 import { LABEL } from '../model/names.js';
 import { isKnownSchema, readRecord, type EnsembleRecord } from '../model/record.js';
 import { externalAddress, internalAddress } from './addresses.js';
-import type { ObservedRecord } from './observe.js';
 import { publishedEndpointOf, reachabilityOf } from './reachability.js';
 import type { ClientLocation } from '../topology/client-location.js';
 import { desiredMembers } from '../model/members.js';
@@ -38,20 +38,22 @@ export async function findAddressOwners(engine: Engine, servers: readonly Server
 
 /** Returns whether a member has one of these addresses, whether it is running or not. */
 export function hasMemberAt(
-  { endpoint }: Engine,
-  { record, ownContainer }: ObservedRecord,
+  location: ClientLocation,
+  record: EnsembleRecord,
   servers: readonly ServerAddress[],
 ): boolean {
-  if (!record) return false;
-  const addresses = desiredMembers(record).flatMap(({ id }) => addressesOf({ endpoint, ownContainer }, record, id));
+  const addresses = desiredMembers(record).flatMap(({ id }) => addressesOf(location, record, id));
   return servers.some((server) => addresses.map(normalize).includes(normalize(formatServer(server))));
 }
 
 function addressesOf(location: ClientLocation, record: EnsembleRecord, id: number): string[] {
   const internal = internalAddress(record, id);
+  const { kind } = reachabilityOf(location, publishedEndpointOf(record.cluster, record.settings));
   // The published address may be unreachable, like the loopback address of a remote engine's host.
-  const isReachable = reachabilityOf(location, publishedEndpointOf(record.cluster, record.settings)).kind !== 'none';
-  return isReachable ? [internal, externalAddress(location, record, id)] : [internal];
+  if (kind === 'none') return [internal];
+  // An alias means other servers on other networks.
+  const aliases = kind === 'internal' ? record.settings.alias.map((alias) => `${alias}:${ALIAS_PORT}`) : [];
+  return [internal, externalAddress(location, record, id), ...aliases];
 }
 
 const normalize = (address: string): string => address.toLowerCase().replace(/^(localhost|0\.0\.0\.0):/, '127.0.0.1:');

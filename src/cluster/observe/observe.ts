@@ -125,15 +125,6 @@ export interface ObserveOptions {
   readonly readFact?: ReadFact;
 }
 
-export type ObservedRecord = Pick<ObservedEnsemble, 'name' | 'record' | 'ownContainer'>;
-
-const listeners = new WeakMap<Engine, (observed: ObservedRecord) => void>();
-
-/** Passes each record that is read from this engine to `listener`, which therefore needs no request of its own. */
-export function setRecordListener(engine: Engine, listener: (observed: ObservedRecord) => void): void {
-  listeners.set(engine, listener);
-}
-
 /**
  * Reads the ensemble's containers, networks and volumes, and any other networks and volumes whose names would conflict
  * with them.
@@ -156,7 +147,6 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
   const ensemble = labelled && { record: labelled, containers: memberContainers, volumes };
   const newest = ensemble && (await readFact(findNewestRecord(engine, ensemble, options), { record: ensemble.record }));
   const record = newest?.record;
-  listeners.get(engine)?.({ name, record, ownContainer });
   if (!record) await assertNotHidden(engine, name, networks, volumes);
   const hosts = await topologyOf(record?.settings).listHosts(engine);
   const restore = observeRestore(volumes, [...members.values()], name);

@@ -15,19 +15,18 @@ import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
 import { memberFlag } from '../../cli/flags/cluster/member.js';
 import { withoutVariables } from '../../cli/flags/common/without-variable.js';
+import type { Failure } from '../../cli/failure.js';
+import { clusterOrServersArgument } from '../../cli/flags/target/cluster.js';
+import { readBackupOperands, suggestBackupFile, type BackupOperands } from '../../cli/input/backup-operands.js';
 import { backupNamesOf } from '../../cli/target/backup-names.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { probeTimeoutFlag } from '../../cli/flags/common/wait.js';
 import { warnIfUnprotected } from '../../cli/native-windows.js';
-import { isExternal } from '../../cli/target/selection.js';
-import { listClusterNames } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { findRemote } from '../../servers/remotes/index.js';
-import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatDurationMs, formatSize, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
 interface BackupResult extends BackupOutcome {
@@ -48,12 +47,12 @@ export default class ClusterBackup extends ClusterCommand<BackupResult> {
   static override summary = 'Back up an ensemble to a file.';
   static override description = `The ensemble keeps serving clients. The backup contains the ensemble's settings and every write that was acknowledged before the command started. zkd verifies it by loading it in a temporary server. Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
 
-To back up a ZooKeeper that zkd does not manage, pass --docker, --kube, --connect or the name of a remote. That needs no engine, but without a local ZooKeeper image, zkd checks only the files. ZKD_CONNECT does not select the servers.`;
+A single argument is the FILE if it is not a valid name, or if a flag selects the target. To back up a ZooKeeper that zkd does not manage, pass --docker, --kube, --connect or the name of a remote. That needs no engine, but without a local ZooKeeper image, zkd checks only the files.`;
   static override examples = [
-    { description: 'Back up to a file', command: '<%= config.bin %> cluster backup zk.tar.gz' },
+    { description: 'Back up to a file', command: '<%= config.bin %> cluster backup zk zk.tar.gz' },
     {
       description: 'Make a nightly backup, and keep the last seven',
-      command: '<%= config.bin %> cluster backup --cluster zk --dir backups --keep 7',
+      command: '<%= config.bin %> cluster backup zk --dir backups --keep 7',
     },
     { description: 'Back up a ZooKeeper on Kubernetes', command: '<%= config.bin %> cluster backup --kube prod/zk' },
     {
@@ -62,9 +61,11 @@ To back up a ZooKeeper that zkd does not manage, pass --docker, --kube, --connec
     },
   ];
   static override args = {
+    ...clusterOrServersArgument,
     file: stringArg({ description: 'File to write, or "-" for stdout.', ignoreStdin: true }),
   };
   static override flags = {
+    output: string({ char: 'o', helpValue: 'FILE', summary: 'File to write, instead of the FILE argument.' }),
     dir: string({
       helpValue: 'DIR',
       summary: 'Folder for timestamped backups. It is created if missing.',
@@ -96,11 +97,11 @@ To back up a ZooKeeper that zkd does not manage, pass --docker, --kube, --connec
   async run(): Promise<BackupResult> {
     const startedAt = performance.now();
     const { args, flags } = await this.parse(ClusterBackup);
-    this.#checkArguments(args.file, flags);
-    const subject = await this.#findSubject(args.file, flags);
-    const file = args.file === '-' ? null : args.file;
+    const { file } = readBackupOperands(args, this.invocation);
+    this.#checkArguments(file, flags);
+    const subject = await this.#findSubject(flags);
     const plan = await planBackup(
-      { subject, file, folder: flags.dir, keep: flags.keep },
+      { subject, file: file === '-' ? null : file, folder: flags.dir, keep: flags.keep },
       { signal: this.interruption(), writeStdout: (chunk) => this.output.writeFile(chunk) },
     );
     const outcome = await this.execute(plan);
@@ -114,9 +115,16 @@ To back up a ZooKeeper that zkd does not manage, pass --docker, --kube, --connec
     return result;
   }
 
-  async #findSubject(file: string | undefined, flags: SubjectFlags): Promise<BackupSubject> {
+  protected override findEnsembleArgument(args: BackupOperands): string | undefined {
+    return readBackupOperands(args, this.invocation).name;
+  }
+
+  protected override async toFailure(error: Error): Promise<Failure<Suggestion>> {
+    return super.toFailure(suggestBackupFile(error, this.input, this.invocation));
+  }
+
+  async #findSubject(flags: SubjectFlags): Promise<BackupSubject> {
     const { verify, member, 'allow-unconfirmed': allowsUnconfirmed = false } = flags;
-    if (!isExternal(this.targets.selection)) await this.#warnIfEnsembleName(file);
     const target = await this.targets.first();
     if (target.kind === 'ensemble' && allowsUnconfirmed)
       throw new ZkdError('usage', '--allow-unconfirmed requires --connect, --docker, --kube or a remote', {
@@ -153,23 +161,6 @@ To back up a ZooKeeper that zkd does not manage, pass --docker, --kube, --connec
       throw new ZkdError('usage', 'A backup cannot be written to stdout with --json: pass a FILE');
     if (this.context.stdout.isTTY === true)
       throw new ZkdError('usage', 'A backup cannot be written to a terminal: pass a FILE, or redirect stdout');
-  }
-
-  /** Warns about a likely mistake: most other `cluster` commands take the ensemble's name in the place of FILE. */
-  async #warnIfEnsembleName(file: string | undefined): Promise<void> {
-    if (file === undefined || file === '-' || /[./]/.test(file)) return;
-    const isRemote = findRemote(file, this.context.env) !== undefined;
-    if (!isRemote && !(await this.#listEnsembles())?.includes(file)) return;
-    const command = cmd`zkd cluster backup --cluster ${file}`;
-    this.output.printUrgentWarning(
-      advice`"${file}" is the name of ${isRemote ? 'a remote' : 'an ensemble'}, but this command treats it as the file to write. To back up that ensemble, run: ${command}`,
-    );
-  }
-
-  async #listEnsembles(): Promise<string[] | undefined> {
-    return listClusterNames(await this.engine()).catch(
-      ignoreError('The backup itself reports a failure of the engine'),
-    );
   }
 
   #warnAboutLoss({ backup: { cluster, unacceptedLoss }, suspectedLoss }: BackupResult): void {

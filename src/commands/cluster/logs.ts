@@ -2,7 +2,7 @@ import { string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { logFlags } from '../../cli/flags/common/logs.js';
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
-import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { clusterOrServersArgument } from '../../cli/flags/target/cluster.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { membersFlag } from '../../cli/flags/cluster/member.js';
@@ -37,7 +37,7 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
   static override changesOnlyFiles = true;
   static override summary = 'Show the logs of all members, sorted by time.';
   static override description = `Includes stopped members, and the previous container of a pod. The log of a removed container is lost.
-For a ZooKeeper that zkd does not manage, pass --docker, --kube, --connect or the name of a remote. ZKD_CONNECT does not select the servers.`;
+For a ZooKeeper that zkd does not manage, pass --docker, --kube, --connect or the name of a remote.`;
   static override examples = [
     { description: 'Show the last 20 lines of each member', command: '<%= config.bin %> cluster logs zk --tail 20' },
     {
@@ -49,7 +49,7 @@ For a ZooKeeper that zkd does not manage, pass --docker, --kube, --connect or th
       command: '<%= config.bin %> cluster logs zk --export zk-logs',
     },
   ];
-  static override args = clusterArgument;
+  static override args = clusterOrServersArgument;
   static override flags = {
     ...membersFlag,
     ...logFlags('member'),

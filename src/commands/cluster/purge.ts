@@ -5,11 +5,11 @@ import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { probeTimeoutFlag } from '../../cli/flags/common/wait.js';
-import { explicitClusterArgument } from '../../cli/flags/target/cluster.js';
+import { explicitClusterOrServersArgument } from '../../cli/flags/target/cluster.js';
 import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
 import { renderPurge, renderServerPurge } from '../../cli/render/disk.js';
-import { isExternal } from '../../cli/target/selection.js';
+import { hasAccessFlags, isExternal } from '../../cli/target/selection.js';
 import { isBeyondEngine } from '../../cli/target/target.js';
 import { ZkdError } from '../../errors.js';
 import {
@@ -23,7 +23,6 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { ACCESS_SETTINGS } from '../../servers/remotes/index.js';
 
 const FREE_OTHER_SPACE = 'if a disk is full, enlarge it, or remove files outside version-2. Do not prune volumes';
 
@@ -41,7 +40,7 @@ Works on running and stopped members. A member whose old files may be needed for
       command: '<%= config.bin %> cluster purge --kube prod --dry-run',
     },
   ];
-  static override args = explicitClusterArgument;
+  static override args = explicitClusterOrServersArgument;
   static override flags = {
     keep: custom<number>({
       helpValue: 'N',
@@ -56,9 +55,10 @@ Works on running and stopped members. A member whose old files may be needed for
 
   async run(): Promise<PurgeResult | ServerPurgeResult<string>> {
     const parsed = await this.parse(ClusterPurge);
-    const { access } = this.targets.selection;
-    const hasAccessFlags = ACCESS_SETTINGS.some((setting) => access[setting] !== undefined);
-    if (isExternal(this.targets.selection) || hasAccessFlags) return this.#listRemovableFiles(parsed.flags);
+    const keep = parsed.flags.keep === undefined ? [] : ['--keep', String(parsed.flags.keep)];
+    await this.requireFlagForOtherServers(['--dry-run', ...keep]);
+    const { selection } = this.targets;
+    if (isExternal(selection) || hasAccessFlags(selection)) return this.#listRemovableFiles(parsed.flags);
     const name = await this.clusterName(parsed, { requiresExplicitName: true });
     const context = await this.actionContext();
     const result = await this.execute(await planPurge({ name, keep: parsed.flags.keep }, context));

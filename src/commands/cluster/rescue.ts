@@ -1,6 +1,6 @@
 import { RecoveryCommand } from '../../cli/base/recovery-command.js';
 import { runbookFlags } from '../../cli/flags/cluster/runbook.js';
-import { explicitClusterArgument } from '../../cli/flags/target/cluster.js';
+import { explicitClusterOrServersArgument } from '../../cli/flags/target/cluster.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { fromMemberFlag } from '../../cli/flags/cluster/member.js';
@@ -39,7 +39,7 @@ The command refuses while enough members for a quorum have their data. In that c
       command: '<%= config.bin %> cluster rescue --kube prod/zk --runbook recover.sh',
     },
   ];
-  static override args = explicitClusterArgument;
+  static override args = explicitClusterOrServersArgument;
   static override flags = {
     ...fromMemberFlag(),
     ...runbookFlags,
@@ -53,6 +53,8 @@ The command refuses while enough members for a quorum have their data. In that c
     const parsed = await this.parse(ClusterRescue);
     const { yes, timeout, 'dry-run': dryRun } = parsed.flags;
     const { fromMember, fromBranch } = parsed.flags['from-member'] ?? {};
+    const choice = fromMember === undefined ? [] : ['--from-member', formatBranchName(fromMember, fromBranch)];
+    await this.selectServers(choice);
     if (this.hasExternalFlags || this.targets.selection.remote)
       return this.writeRunbook({ kind: 'rescue', fromMember, fromBranch }, parsed.flags.runbook);
     const name = await this.clusterName(parsed, { requiresExplicitName: true });
@@ -61,7 +63,6 @@ The command refuses while enough members for a quorum have their data. In that c
       await this.upContext(),
     );
     this.output.printReport(renderRescue(name, result, this.output.layout));
-    const choice = fromMember === undefined ? [] : ['--from-member', formatBranchName(fromMember, fromBranch)];
     this.output.suggestNext(dryRun ? cmd`zkd cluster rescue ${name} ${choice}` : cmd`zkd cluster status ${name}`);
     return result;
   }

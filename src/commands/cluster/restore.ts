@@ -10,6 +10,7 @@ import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { dataOriginOf, LOCATION_FLAGS, locationFlags } from '../../cli/flags/cluster/data-origin.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { logPointFlag } from '../../cli/flags/cluster/log-point.js';
+import { TARGET_FLAGS } from '../../cli/flags/target/names.js';
 import { pullFlag } from '../../cli/flags/common/pull.js';
 import { mergeExplicitSettings, settingFlags } from '../../cli/flags/cluster/settings.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/common/wait.js';
@@ -43,14 +44,28 @@ const REPEATED_FLAGS = [
   ...Object.keys(restoreSettingFlags),
 ];
 
-/** Returns the flags on the command line that a repetition of the restore needs. */
-function repeatableFlags(tokens: ParserOutput['raw']): string[] {
+const RUNBOOK_FLAGS = ['before', 'accept-data-loss', 'allow-downgrade'];
+
+interface Arguments {
+  readonly file?: string;
+  readonly name?: string;
+}
+
+/** Returns these flags as they are on the command line. */
+function formatFlags(tokens: ParserOutput['raw'], names: readonly string[]): string[] {
   return tokens.flatMap((token) => {
-    if (token.type !== 'flag' || !REPEATED_FLAGS.includes(token.flag)) return [];
+    if (token.type !== 'flag' || !names.includes(token.flag)) return [];
     const { type } = ClusterRestore.flags[token.flag as keyof typeof ClusterRestore.flags];
     if (type !== 'boolean') return [`--${token.flag}=${token.input}`];
     return [token.input.startsWith('--') ? token.input : `--${token.flag}`];
   });
+}
+
+/** Returns the arguments and flags of the same restore as a runbook, which reads only a file or folders. */
+function runbookWords(from: DataOrigin, tokens: ParserOutput['raw']): string[] {
+  const folders = formatFlags(tokens, ['from-dir']);
+  const file = 'file' in from && !from.stdin ? from.file : 'FILE';
+  return [...(folders.length > 0 ? folders : [file]), ...formatFlags(tokens, RUNBOOK_FLAGS)];
 }
 
 /** Rejects an origin that a script could not read again later. */
@@ -102,7 +117,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
       ignoreStdin: true,
     }),
     name: stringArg({
-      description: 'Ensemble to create or replace. [default: ZKD_CLUSTER, or the name in the backup]',
+      description: 'Ensemble to create or replace. [default: ZKD_CONNECT, ZKD_CLUSTER, or the name in the backup]',
       ignoreStdin: true,
     }),
   };
@@ -138,9 +153,11 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
 
   async run(): Promise<RestoreResult | RunbookResult> {
     const { args, flags, raw } = await this.parse(ClusterRestore);
-    const { from, argument } = this.#chooseOrigin(args, flags);
+    const from = this.#chooseOrigin(args, flags);
+    const { argument } = this.targets.selection;
+    await this.selectServers(runbookWords(from, raw), { isRestore: true });
     if (this.hasExternalFlags) {
-      this.#checkRunbookInput(argument);
+      this.#rejectSettings();
       const { before, 'accept-data-loss': acceptDataLoss, 'allow-downgrade': allowDowngrade } = flags;
       return this.writeRunbook(
         { kind: 'restore', from: await toLocalOrigin(from), before, acceptDataLoss, allowDowngrade },
@@ -156,8 +173,8 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
       {
         from,
         name,
-        isNameFromVariable: name !== undefined && argument === undefined && !this.invocation.isExplicit('cluster'),
-        flags: repeatableFlags(raw),
+        isNameFromVariable: argument === undefined && !TARGET_FLAGS.some(this.invocation.isExplicit),
+        flags: formatFlags(raw, REPEATED_FLAGS),
         checkName: (chosen) => this.#useTarget(chosen, from, argument),
         before: flags.before,
         dryRun: flags['dry-run'],
@@ -179,9 +196,13 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
     return result;
   }
 
-  #checkRunbookInput(argument: string | undefined): void {
-    if (argument !== this.targets.selection.argument)
-      throw new ZkdError('usage', 'With --from-dir, pass the name of a remote to --cluster, and not as an argument');
+  /** With a `--from-*` flag there is no FILE, so the first argument is the name. */
+  protected override findEnsembleArgument({ file, name }: Arguments): string | undefined {
+    const hasOtherOrigin = ['from-cluster', ...LOCATION_FLAGS].some(this.invocation.isExplicit);
+    return hasOtherOrigin ? file : name;
+  }
+
+  #rejectSettings(): void {
     const setting = Object.keys(restoreSettingFlags).find(this.invocation.isExplicit);
     if (setting !== undefined) throw new ZkdError('usage', `--${setting} applies only to ensembles that zkd manages`);
   }
@@ -199,14 +220,10 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
     this.output.suggestions.imply('cluster', name);
   }
 
-  /**
-   * Returns where the data comes from, and the ensemble name from the arguments. With a `--from-*` flag there is no
-   * FILE, so the first argument is the name.
-   */
   #chooseOrigin(
-    { file, name }: { readonly file?: string; readonly name?: string },
+    { file, name }: Arguments,
     flags: Parameters<typeof dataOriginOf>[0] & { readonly 'from-cluster'?: string },
-  ): { readonly from: DataOrigin; readonly argument: string | undefined } {
+  ): DataOrigin {
     const cluster = flags['from-cluster'];
     const from = cluster === undefined ? dataOriginOf(flags) : { cluster };
     if (from && name !== undefined)
@@ -214,9 +231,9 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
         'usage',
         'FILE cannot be used with --from-cluster, --from-dir, --from-volume or --from-container',
       );
-    if (from) return { from, argument: file };
-    if (file === '-') return { from: { file, stdin: this.#pipedStdin() }, argument: name };
-    if (file !== undefined) return { from: { file }, argument: name };
+    if (from) return from;
+    if (file === '-') return { file, stdin: this.#pipedStdin() };
+    if (file !== undefined) return { file };
     throw new ZkdError('usage', 'No backup was specified', { suggestions: [cmd`zkd cluster restore FILE`] });
   }
 

@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { setExitCode } from '../../cli/exit-code.js';
-import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { clusterOrServersArgument } from '../../cli/flags/target/cluster.js';
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
 import { intervalFlag, probeTimeoutFlag } from '../../cli/flags/common/wait.js';
 import { renderStatus } from '../../cli/render/cluster.js';
@@ -31,7 +31,7 @@ export default class ClusterStatus extends ClusterCommand<StatusResult<string>> 
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'negative', 'refused'];
   static override summary = 'Check the health of an ensemble and show its members.';
   static override description = `Sends a test write through each member and compares their data. The write changes no znode. Exits with 0 if all members are healthy. Otherwise it shows what is wrong and how to fix it, and exits with 10.
-To check a ZooKeeper that zkd does not manage, pass --connect, --docker, --kube or the name of a remote. ZKD_CONNECT does not select the servers.`;
+To check a ZooKeeper that zkd does not manage, pass --connect, --docker, --kube or the name of a remote.`;
   static override examples = [
     { description: 'Check the only ensemble on this engine', command: '<%= config.bin %> cluster status' },
     {
@@ -43,7 +43,7 @@ To check a ZooKeeper that zkd does not manage, pass --connect, --docker, --kube 
       command: "<%= config.bin %> cluster status zk --json | jq '.causes'",
     },
   ];
-  static override args = clusterArgument;
+  static override args = clusterOrServersArgument;
   static override flags = {
     watch: boolean({ char: 'w', summary: 'Keep checking until you press Ctrl-C.' }),
     ...intervalFlag({ default: '2s' }),

@@ -2,7 +2,7 @@ import { boolean, custom, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
-import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { clusterOrServersArgument } from '../../cli/flags/target/cluster.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { probeTimeoutFlag } from '../../cli/flags/common/wait.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
@@ -43,7 +43,7 @@ For a ZooKeeper that zkd does not manage, pass --docker, --kube, --connect or th
       command: '<%= config.bin %> cluster trace zk --json',
     },
   ];
-  static override args = clusterArgument;
+  static override args = clusterOrServersArgument;
   static override flags = {
     since: custom({
       helpValue: 'DURATION|TIME',

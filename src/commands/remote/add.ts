@@ -33,7 +33,7 @@ import {
 } from '../../servers/remotes/index.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { formatConnectString, type ConnectTarget } from '../../zookeeper/index.js';
+import { formatConnectString, parseConnectString } from '../../zookeeper/index.js';
 import { advanced, asOwnFlag } from '../../cli/flags/common/help-group.js';
 import { withoutVariables } from '../../cli/flags/common/without-variable.js';
 
@@ -64,13 +64,13 @@ async function resolveFile(flag: string, path: string): Promise<string> {
   throw new ZkdError('usage', `--${flag} requires a regular file, because a remote stores only its path`);
 }
 
-type ServerFlags = AccessSettings & { readonly connect?: ConnectTarget; readonly docker?: string };
+type ServerFlags = AccessSettings & { readonly connect?: string; readonly docker?: string };
 
 function checkServers(flags: ServerFlags): void {
   const { connect, docker, kube } = flags;
   if (docker !== undefined) return rejectOtherRoutes(flags, FIRST_SIDE, 'docker');
   if (connect && kube !== undefined) throw new ZkdError('usage', '--kube cannot be used with --connect');
-  if (connect) checkExecVia(flags, connect);
+  if (connect) checkExecVia(flags, parseConnectString(connect));
   if (connect || kube !== undefined) return;
   throw new ZkdError('usage', 'No servers were specified: use --connect, --docker or --kube', {
     suggestions: ['--connect HOST:PORT', '--docker PROJECT', '--kube NAMESPACE/NAME'],
@@ -137,7 +137,7 @@ A remote stores the paths of credential files, never their contents. It ignores 
     name: stringArg({ description: 'Name of the remote.', required: true, ignoreStdin: true }),
   };
   static override flags = {
-    connect: { ...asOwnFlag(externalServerFlags.connect), summary: 'Addresses of the servers.' },
+    connect: { ...asOwnFlag(externalServerFlags.connect), env: undefined, summary: 'Addresses of the servers.' },
     docker: asOwnFlag(externalServerFlags.docker),
     kube: { ...asOwnFlag(kubeFlags.kube), summary: 'StatefulSet or Service on Kubernetes, instead of --connect.' },
     protect: boolean({
@@ -172,7 +172,7 @@ A remote stores the paths of credential files, never their contents. It ignores 
     // oclif leaves an absent boolean flag undefined, although its type says otherwise.
     const protect = flags.protect as boolean | undefined;
     const isProtected = protect ?? (flags.replace ? isStoredAsProtected(name, this.context.env) : false);
-    const connect = flags.connect && formatConnectString(flags.connect);
+    const connect = flags.connect && formatConnectString(parseConnectString(flags.connect));
     const docker = await this.#readContainers(flags);
     const remote: Remote = {
       name,

@@ -12,7 +12,7 @@ export interface RestoreRequest {
   readonly yes: boolean;
   /** The name of the ensemble. It defaults to the name in the backup. */
   readonly name: string | undefined;
-  /** Whether only `ZKD_CLUSTER` has set the name. */
+  /** Whether only a variable has set the name. */
   readonly isNameFromVariable?: boolean;
   /** The command's flags besides `--from-*` and `--replace`. `status` shows them if the restore is interrupted. */
   readonly flags?: readonly string[];

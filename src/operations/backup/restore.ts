@@ -38,8 +38,8 @@ import {
 import { removeUnusedSource } from './save-source.js';
 import { listApplicationWarnings } from './application-warnings.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
-import { USE_YES, requireConsent } from '../../runtime/consent.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { requireConsent } from '../../runtime/consent.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { step, warnOnce } from '../../runtime/step-observer.js';
 import type { ActionContext } from '../../action-context.js';
 import { formatCount } from '../../runtime/text/plural.js';
@@ -129,25 +129,26 @@ async function executeRestore(
 }
 
 /**
- * Asks before the data of another ensemble replaces that of one which only `ZKD_CLUSTER` names, because the variable
- * may be left over in the shell. Without a terminal it only warns, because a script may do this on purpose. A
- * backup on stdin rules out a prompt even on a terminal, so it requires the name or `--yes`. Returns whether it asked.
+ * Requires the ensemble's name, or a confirmation on a terminal, before the data of another ensemble replaces its own.
+ * A variable may be left over in the shell. Returns whether it asked.
  */
 async function confirmOtherEnsemble(
   { name, from, isNameFromVariable, dryRun, yes }: NamedRequest,
   source: string,
-  { confirm, observer }: UpContext,
+  { confirm }: UpContext,
 ): Promise<boolean> {
   if (!isNameFromVariable || source === name) return false;
-  const finding = `ZKD_CLUSTER selects ensemble "${name}", so its data will be replaced with that of ensemble "${source}"`;
-  if ('stdin' in from && !yes && !dryRun)
-    throw new ZkdError('usage', `${finding}. zkd cannot ask for confirmation, because the backup is on stdin`, {
-      suggestions: [`Run the same command with the target's name after "-"`, USE_YES],
+  const finding = `A variable selects ensemble "${name}", but the data is that of ensemble "${source}"`;
+  // A backup on stdin rules out a prompt, even on a terminal.
+  if (confirm === undefined || 'stdin' in from) {
+    throw new ZkdError('usage', `${finding}, so --replace needs the name`, {
+      suggestions: [advice`To replace the data of "${name}", add ${cmd`--cluster ${name}`}`],
+      details: { cluster: name },
     });
-  const mayAsk = confirm !== undefined && !yes && !dryRun;
-  if (mayAsk) await requireConsent({ yes, confirm }, { text: `${finding}. Replace the data?` });
-  else observer.warn(`${finding}. To choose the target explicitly, pass its name as an argument`, 'urgent');
-  return mayAsk;
+  }
+  if (yes || dryRun) return false;
+  await requireConsent({ yes, confirm }, { text: `${finding}. Replace the data of "${name}"?` });
+  return true;
 }
 
 /** Explains why a dry run has no image with which to read a volume. Throws other errors as they are. */

@@ -78,11 +78,13 @@ describe('a backup of external servers', () => {
     expect(stdout).toContain(`removed ${plain}`);
   });
 
-  it('ignores ZKD_CONNECT', async () => {
+  it('uses the servers in ZKD_CONNECT', async () => {
     const env = { ZKD_CONNECT: servers.connect };
-    const { exitCode, stderr } = await servers.run('cluster:backup', ['--dir', servers.backups], { env });
-    expect(exitCode).not.toBe(0);
-    expect(stderr).toContain('There is no engine');
+    const args = ['--exec-via', servers.execVia, '--dir', servers.backups];
+    const { exitCode, stderr } = await servers.run('cluster:backup', args, { env });
+    expect(exitCode, stderr).toBe(0);
+    const [name = ''] = await servers.listBackups();
+    expect((await readBackup(join(servers.backups, name))).external?.name).toBe(servers.connect);
   });
 
   it('needs no confirmation for a protected remote', async () => {
@@ -93,12 +95,6 @@ describe('a backup of external servers', () => {
     const [name = ''] = await servers.listBackups();
     expect(name).toMatch(/^prod\.[\da-f]{10}-\d{8}T\d{6}Z\.tar\.gz$/);
     expect((await readBackup(join(servers.backups, name))).cluster).toBe('prod-copy');
-  });
-
-  it('warns if the name of a remote is in the place of FILE', async () => {
-    await servers.run('remote:add', ['prod', '--connect', servers.connect]);
-    const { stderr } = await servers.run('cluster:backup', ['prod', '--dry-run']);
-    expect(stderr).toContain('zkd cluster backup --cluster prod');
   });
 
   it('says how to let zkd reach the files', async () => {

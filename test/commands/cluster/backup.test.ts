@@ -234,13 +234,6 @@ describe('a backup', () => {
       '"logs":["log.100000001"]',
     );
   });
-
-  it('warns if FILE is the name of an ensemble, even with --quiet', async () => {
-    const warningsOf = async (file: string): Promise<string> =>
-      (await runCommand('cluster:backup', [file, '--dry-run', '--quiet'], world)).stderr;
-    expect(await warningsOf('zk')).toMatch(/"zk" is the name of an ensemble.*zkd cluster backup --cluster zk/);
-    for (const file of ['./zk', 'other']) expect(await warningsOf(file)).not.toContain('Warning');
-  });
 });
 
 describe('--member', () => {

@@ -32,10 +32,8 @@ function listFiles(id: number): string[] {
 }
 
 describe('cluster purge', () => {
-  it('ignores ZKD_CONNECT, with and without a name', async () => {
+  it('prefers a name to ZKD_CONNECT', async () => {
     const options = { env: { ZKD_CONNECT: 'other:2181' } };
-    const withoutName = await runCommand('cluster:purge', ['--dry-run'], world, options);
-    expect(withoutName.stdout).toContain('zk: would remove');
     expect(await run('purge', ['--yes'], options)).toMatchObject({ exitCode: 0 });
     expect(listFiles(1)).toEqual(KEPT);
   });

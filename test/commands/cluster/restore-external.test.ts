@@ -12,7 +12,7 @@ beforeEach(async () => {
 describe('cluster restore', () => {
   it.each([
     [['zk.tar.gz', 'prod', '--replace'], 'zkd znode restore PATH --backup zk.tar.gz --cluster prod'],
-    [['copy', '--from-cluster', 'prod'], 'zkd cluster backup prod.tar.gz --cluster prod'],
+    [['copy', '--from-cluster', 'prod'], 'zkd cluster backup prod prod.tar.gz'],
   ])('says what to do instead of %j', async (args, suggestion) => {
     await servers.run('remote:add', ['prod', '--connect', servers.connect]);
     const { exitCode, stderr } = await servers.run('cluster:restore', args);

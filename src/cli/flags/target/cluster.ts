@@ -19,9 +19,18 @@ export const clusterArgumentWith = (note: string) => ({
 
 export const clusterArgument = clusterArgumentWith('[default: ZKD_CLUSTER, or the only ensemble]');
 
+/** For commands that also take `--connect`. */
+export const clusterOrServersArgument = clusterArgumentWith(
+  '[default: ZKD_CONNECT, ZKD_CLUSTER, or the only ensemble]',
+);
+
 /** For commands that stop or remove members, and therefore do not guess their target in a script. */
 export const explicitClusterArgument = clusterArgumentWith(
   '[default: ZKD_CLUSTER, or the only ensemble; without a terminal, zk]',
+);
+
+export const explicitClusterOrServersArgument = clusterArgumentWith(
+  '[default: ZKD_CONNECT, ZKD_CLUSTER, or the only ensemble; without a terminal, zk]',
 );
 
 /** For commands that never guess their target. */

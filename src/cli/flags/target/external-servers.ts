@@ -5,25 +5,12 @@ import { clientConfigFlag } from './login.js';
 import { sessionFlags } from './session.js';
 import { tlsFlags } from './tls.js';
 import { viaFlags } from './via.js';
-import { withoutVariables } from '../common/without-variable.js';
-import { SERVER_FLAGS } from './names.js';
 
-const dependentTlsFlags = Object.fromEntries(
-  Object.entries(tlsFlags).map(([name, flag]) => [
-    name,
-    { ...flag, dependentVariable: { name: flag.env, requiresOneOf: SERVER_FLAGS } },
-  ]),
-) as unknown as typeof tlsFlags;
-
-/**
- * The flags for servers that zkd does not manage. They ignore their environment variables, because `cluster env` sets
- * ZKD_CONNECT for managed ensembles, too. The TLS variables are read only with `--connect`, `--docker` or `--kube`.
- */
-export const externalServerFlags = withoutVariables({
+export const externalServerFlags = {
   connect: sessionFlags.connect,
   ...clientConfigFlag,
-  ...dependentTlsFlags,
+  ...tlsFlags,
   ...viaFlags,
   ...dockerFlag,
   ...kubeFlags,
-});
+};

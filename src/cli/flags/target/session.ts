@@ -1,7 +1,6 @@
 /** Flags that select the ZooKeeper ensemble, the timeouts and the credentials of a session. */
-import { custom, string } from '@oclif/core/flags';
+import { string } from '@oclif/core/flags';
 import { invalidValue } from '../../../errors.js';
-import { parseConnectString } from '../../../zookeeper/index.js';
 import { repeatedValues } from '../common/repeated.js';
 import { otherSideTlsFlags, tlsFlags } from './tls.js';
 import { durationFlag } from '../common/duration.js';
@@ -26,13 +25,12 @@ export function sessionTimeoutFlag(options: { readonly default: string }) {
 }
 
 export const sessionFlags = {
-  connect: custom({
+  connect: string({
     env: 'ZKD_CONNECT',
-    parse: async (input) => parseConnectString(input),
     helpValue: 'HOST:PORT,...[/CHROOT]',
     summary: 'Connection string of any ZooKeeper. Needs no container engine.',
     helpGroup: GROUP,
-  })(),
+  }),
   cluster: string({
     env: 'ZKD_CLUSTER',
     helpValue: 'NAME',
@@ -76,13 +74,12 @@ export interface SessionFlagValues {
  * ensemble.
  */
 export const otherSideFlags = {
-  'to-connect': custom({
+  'to-connect': string({
     env: 'ZKD_TO_CONNECT',
-    parse: async (input) => parseConnectString(input),
     helpValue: 'HOST:PORT,...[/CHROOT]',
     summary: 'Connection string for the second path, if it is in a different ZooKeeper.',
     helpGroup: GROUP,
-  })(),
+  }),
   'to-cluster': string({
     env: 'ZKD_TO_CLUSTER',
     helpValue: 'NAME',

@@ -142,7 +142,7 @@ export const COMMAND_ALIASES: readonly CommandAlias[] = [
   aliasesIn('snapshot', 'cluster snapshot')('save', 'cluster backup'),
   aliasesIn('snapshot', 'cluster snapshot')('restore', 'cluster restore'),
   aliasesIn('snapshot', 'cluster snapshot')('inspect status', 'cluster backup inspect'),
-  // Any other argument may be the name of an ensemble, which `cluster backup` would take for a file.
+  // With any other argument, the user may mean a znode.
   withoutTopic('cluster', 'backup restore', startsWithArchive),
   synonyms('put', 'set', ['config']),
   synonyms('unset', 'rm', ['config']),
@@ -300,8 +300,8 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
     "To expire a container's sessions: zkd cluster fault expire --container NAME --cluster NAME",
   ),
   hintsFor('cluster')('port', 'zkd cluster env NAME'),
-  topLevel('backup', 'zkd cluster backup FILE --cluster NAME'),
-  ensemble('snapshot', 'zkd cluster backup FILE --cluster NAME'),
+  topLevel('backup', 'zkd cluster backup NAME FILE'),
+  ensemble('snapshot', 'zkd cluster backup NAME FILE'),
 
   // Locks, services and configuration
   hintsFor('lock')('acquire', 'zkd lock run PATH -- COMMAND', 'To hold it until Ctrl-C: zkd lock hold PATH'),

@@ -15,7 +15,7 @@ type Job = (servers: Servers) => Suggestion[];
 
 const PLACEHOLDER = 'CONTAINER';
 
-export const USE_COPY = advice`To work on a copy that zkd manages: ${cmd`zkd cluster backup copy.tar.gz`} && ${cmd`zkd cluster restore copy.tar.gz copy`}`;
+export const USE_COPY = advice`To work on a copy that zkd manages: ${cmd`zkd cluster backup --output copy.tar.gz`} && ${cmd`zkd cluster restore copy.tar.gz copy`}`;
 
 const copy: Job = () => [USE_COPY];
 

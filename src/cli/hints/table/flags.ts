@@ -75,6 +75,7 @@ const isForManagedEnsembles: Scope = ({ name, flags }) => name.startsWith('clust
 const takesEnsembleName = isClusterCommand('down env inspect logs ps restart rm run start status stop up wait');
 /** For these commands, `--output` and `--format` would be about the file that they write. */
 const writesFile = isCommand('cluster backup', 'cluster user add', 'config render', 'znode export');
+const selectsFormatWithOutput: Scope = (command) => hasFlag('output')(command) && !writesFile(command);
 const printsWithout =
   (flag: string): Scope =>
   (command) =>
@@ -119,7 +120,7 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
   alias('-n --lines', hasFlag('tail'), '--tail', anyValue),
   alias('-t', hasFlag('timestamps'), '--timestamps'),
   alias('--no-stream', isCommand('cluster top'), '--count 1'),
-  alias('--format', hasFlag('output'), '--output', (value) => (/^[a-z]+$/.test(value) ? [value] : undefined)),
+  alias('--format', selectsFormatWithOutput, '--output', (value) => (/^[a-z]+$/.test(value) ? [value] : undefined)),
   alias('--format', (command) => printsWithout('format')(command) && !hasFlag('output')(command), '--json', onlyJson),
 
   // kubectl, etcdctl and consul
@@ -197,7 +198,7 @@ export const FLAG_HINTS: readonly FlagHint[] = [
   ),
   instead('-f', hasFlag('force'), 'use --force'),
   instead('-v', hasFlag('volumes'), 'use --volumes, which removes the data'),
-  instead('-o --output', isCommand('cluster backup', 'znode export'), 'pass the file as the last argument'),
+  instead('-o --output', isCommand('znode export'), 'pass the file as the last argument'),
   instead('-f --filter', isCommand('containers ls'), 'use --tag TAG, or run: zkd containers ls SERVICE'),
 
   // kubectl

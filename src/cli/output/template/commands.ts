@@ -31,8 +31,9 @@ const DOCUMENT_COMMANDS: readonly string[] = [
 
 const LISTS_WITHOUT_OUTPUT: readonly string[] = ['containers resolve'];
 
-/** Whether a template is applied to each row of the command's document. */
+/** Whether a template is applied to each row of the command's document. `--output` of a backup is its file. */
 export const printsRows: Scope = ({ name, flags }) =>
-  LISTS_WITHOUT_OUTPUT.includes(name) || (flags.includes('output') && !DOCUMENT_COMMANDS.includes(name));
+  LISTS_WITHOUT_OUTPUT.includes(name) ||
+  (flags.includes('output') && name !== 'cluster backup' && !DOCUMENT_COMMANDS.includes(name));
 
 export const takesTemplate: Scope = (command) => printsRows(command) || DOCUMENT_COMMANDS.includes(command.name);

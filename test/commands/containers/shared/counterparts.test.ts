@@ -14,9 +14,6 @@ const DOWN = 'cluster down zk --volumes --force';
 describe('containers rm removes only the containers that were created', () => {
   it.each([
     [`ZKD_CLUSTER=zk ZKD_CONNECT=${ZK}`, '', DOWN],
-    [`ZKD_CLUSTER=zk ZKD_CONNECT=${ZK}/app`, '', ''],
-    [`ZKD_CLUSTER=zk ZKD_CONNECT=${STAGING}`, '', ''],
-    ['ZKD_CLUSTER=zk ZKD_CONNECT=other', '', ''],
     ['ZKD_CLUSTER=staging ZKD_CONNECT=other', '--network zkd-zk', ''],
     ['ZKD_CLUSTER=prod', '--network zkd-zk', 'remote rm prod'],
   ])('with %s and "%s", after "%s"', async (variables, flags, removal) => {
@@ -31,6 +28,16 @@ describe('containers rm removes only the containers that were created', () => {
     if (removal) expect(await contact(`${remove} --missing-ok`, { openError })).toMatchObject({ exitCode: 0 });
   });
 });
+
+it.each([STAGING, 'other'])(
+  'containers rm spares the ensemble of ZKD_CLUSTER if ZKD_CONNECT is %s',
+  async (connect) => {
+    const { contact } = await createTargetWorld();
+    await contact(`${RUN} --cluster zk`);
+    const result = await contact(`ZKD_CLUSTER=zk ZKD_CONNECT=${connect} containers rm web --force`);
+    expect(result).toMatchObject({ exitCode: 2, mutations: [] });
+  },
+);
 
 it.each(['--cluster prod', '--kube prod/zk'])('the agent of %s can be stopped after that is gone', async (target) => {
   const { run, prepare, folder } = await createTargetWorld();

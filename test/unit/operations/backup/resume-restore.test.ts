@@ -96,9 +96,7 @@ describe('a restore whose members have started', () => {
   });
 });
 
-describe('a target that only ZKD_CLUSTER names', () => {
-  const WARNING = 'ZKD_CLUSTER selects ensemble "prod", so its data will be replaced with that of ensemble "zk"';
-
+describe('a target that only a variable names', () => {
   it('is not replaced with the data of another ensemble if the user declines', async () => {
     const world = await createBackupWorld();
     await world.restore({ file, name: 'prod' });
@@ -107,31 +105,24 @@ describe('a target that only ZKD_CLUSTER names', () => {
     const confirm = async (question: string): Promise<boolean> => questions.push(question) === 0;
     const restoring = world.restore({ file, name: 'prod', isNameFromVariable: true, replace: true }, { confirm });
     expect(await failureOf(restoring)).toMatchObject({ code: 'refused' });
-    expect(questions).toEqual([`${WARNING}. Replace the data?`]);
+    expect(questions).toEqual([expect.stringContaining('that of ensemble "zk". Replace the data of "prod"?')]);
     expect(await world.inventory()).toEqual(before);
   });
 
-  it('requires --yes for the data of another ensemble on stdin', async () => {
+  it('is not replaced with the data of another ensemble on stdin, even on a terminal and with --yes', async () => {
     const world = await createBackupWorld();
     await world.restore({ file, name: 'prod' });
     const before = await world.inventory();
-    const request = { file, name: 'prod', isNameFromVariable: true, replace: true, acceptDataLoss: true };
-    const restorePipe = (yes: boolean) =>
-      world.restore({ ...request, from: { file: '-', stdin: createReadStream(file) }, yes });
-    expect(await failureOf(restorePipe(false))).toMatchObject({ code: 'usage' });
+    const from = { file: '-', stdin: createReadStream(file) };
+    const request = { from, name: 'prod', isNameFromVariable: true, replace: true, yes: true };
+    expect(await failureOf(world.restore(request, { confirm: async () => true }))).toMatchObject({ code: 'usage' });
     expect(await world.inventory()).toEqual(before);
-    expect(await restorePipe(true)).toMatchObject({ changed: true });
   });
 
-  it.each([
-    ['prod', true, true],
-    ['prod', false, false],
-    ['zk', true, false],
-  ])('causes a warning without a terminal (%s, variable: %s): %s', async (name, isNameFromVariable, warns) => {
+  it('is replaced with its own backup without a terminal', async () => {
     const world = await createBackupWorld();
-    await world.restore({ file, name: 'prod' });
-    await world.restore({ file, name, isNameFromVariable, replace: true, acceptDataLoss: true });
-    expect(world.progressLines.some((line) => line.includes('ZKD_CLUSTER'))).toBe(warns);
+    const request = { file, name: 'zk', isNameFromVariable: true, replace: true, acceptDataLoss: true };
+    expect(await world.restore(request)).toMatchObject({ changed: true });
   });
 });
 

@@ -1,0 +1,84 @@
+/**
+ * Applies ZKD_CONNECT to the commands that work on a managed ensemble by its name if they can, such as `cluster status`
+ * and `lb up`. `cluster env` sets that variable for managed ensembles, too.
+ */
+import { compareAddresses, locateEnsembles, parseClusterName, type AddressCandidates } from '../../cluster/index.js';
+import type { Engine } from '../../engine/index.js';
+import { hasCode, ZkdError } from '../../errors.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { advice, cmd, type Advice } from '../../runtime/text/suggestion.js';
+import { formatConnectString, type ConnectTarget } from '../../zookeeper/index.js';
+import { variableConflictError } from './ensemble-variables.js';
+import type { TargetContext } from './resolve-target.js';
+import { FIRST_SIDE } from './side.js';
+
+/**
+ * Returns the managed ensemble whose address the connection string is, or undefined for other servers. Rejects with
+ * `usage` if it can mean several.
+ */
+export async function findEnsembleAt(connect: ConnectTarget, context: TargetContext): Promise<string | undefined> {
+  const locate = (engine: Engine): Promise<AddressCandidates> =>
+    locateEnsembles(connect.servers, { engine, probe: context.probe });
+  const only = (error: unknown): boolean => hasCode(error, 'engine-unavailable');
+  // A command that only reads gets a true result from the addresses too, so it does not wait long for the engine.
+  const found = context.isChanging()
+    ? await context.engine().then(locate).catch(ignoreError('Other servers need no engine', { only }))
+    : await context.queryOptionalEngine(locate);
+  if (!found) return undefined;
+  const { ensembles, isShared } = found;
+  if (ensembles.length <= 1 && !isShared) return ensembles[0];
+  const owners = [...ensembles.map((name) => `ensemble "${name}"`), ...(isShared ? ['another container'] : [])];
+  throw new ZkdError('usage', `ZKD_CONNECT has an address of ${owners.join(', and of ')}`, {
+    suggestions: [...ensembles.map((name) => cmd`--cluster ${name}`), suggestConnectFlag(connect)],
+    details: { clusters: ensembles },
+  });
+}
+
+interface VariableCheck {
+  readonly cluster: string;
+  readonly connect: ConnectTarget;
+  /** Whether the command may continue a restore, which may have given the ensemble new ports. */
+  readonly isRestore?: boolean;
+}
+
+/**
+ * Rejects with `usage` unless ZKD_CONNECT has the address of the ensemble in ZKD_CLUSTER. An ensemble that has been
+ * removed has no address to compare, so the command reports it as missing, or creates it.
+ */
+export async function confirmVariables(
+  { cluster, connect, isRestore }: VariableCheck,
+  context: TargetContext,
+): Promise<void> {
+  const name = parseClusterName(cluster);
+  const engine = await context.engine();
+  const relation = await compareAddresses(name, connect.servers, { engine, probe: context.probe });
+  if (relation === 'own' || relation === 'missing' || (relation === 'restoring' && isRestore)) return;
+  const [owner] = await context.findEnsemblesAt(connect.servers);
+  if (owner) throw variableConflictError({ owner: owner.name, cluster, chroot: connect.chroot, side: FIRST_SIDE });
+  throw otherServersError(cluster, connect);
+}
+
+export function otherServersError(cluster: string, connect: ConnectTarget): ZkdError {
+  const address = formatConnectString(connect);
+  return new ZkdError(
+    'usage',
+    `ZKD_CLUSTER is "${cluster}", but ZKD_CONNECT (${address}) does not select that ensemble`,
+    {
+      suggestions: [advice`To work on "${cluster}", add ${cmd`--cluster ${cluster}`}`, suggestConnectFlag(connect)],
+      details: { clusters: [cluster] },
+    },
+  );
+}
+
+/** Returns the error for a container that would lose the chroot, because it gets the ensemble's own addresses. */
+export function chrootError(cluster: string, chroot: string): ZkdError {
+  return new ZkdError('usage', `ZKD_CONNECT has the chroot ${chroot}, which requires --network`, {
+    suggestions: [
+      'To use the chroot, pass --network NAME, and --connect with the addresses on that network',
+      advice`To work on "${cluster}" without it, add ${cmd`--cluster ${cluster}`}`,
+    ],
+  });
+}
+
+const suggestConnectFlag = (connect: ConnectTarget): Advice =>
+  advice`For the servers in ZKD_CONNECT, add ${cmd`--connect ${formatConnectString(connect)}`}`;

@@ -1,0 +1,115 @@
+/**
+ * Finds the ensemble whose address a connection string is, also while it is stopped or starting. The ports of a stopped
+ * ensemble are free, so its addresses count only as long as no other server responds there.
+ */
+import type { Engine } from '../../engine/index.js';
+import { hasReason, ZkdError } from '../../errors.js';
+import { findRunningContainers, findStoppedContainers } from '../../servers/access/index.js';
+import type { FourLetterProbe, ServerAddress } from '../../zookeeper/index.js';
+import { memberClusterOf } from '../model/names.js';
+import { portsInUse } from '../model/record.js';
+import { findAddressOwners, hasMemberAt } from './address-owners.js';
+import { recordInUse } from './addresses.js';
+import { listLabelled } from './list.js';
+import { observe, type ObservedEnsemble } from './observe.js';
+
+const PROBE_TIMEOUT_MS = 1000;
+
+export interface LocationContext {
+  readonly engine: Engine;
+  readonly probe: FourLetterProbe;
+}
+
+export interface AddressCandidates {
+  readonly ensembles: readonly string[];
+  /** Whether a stopped ZooKeeper container that zkd does not manage has the same address as a stopped ensemble. */
+  readonly isShared: boolean;
+}
+
+/** Returns the ensembles that have these addresses. Several stopped ensembles can have the same ports. */
+export async function locateEnsembles(
+  servers: readonly ServerAddress[],
+  context: LocationContext,
+): Promise<AddressCandidates> {
+  const { engine } = context;
+  const running = await listRunningEnsembles(engine, servers);
+  if (running.length > 0) return { ensembles: running, isShared: false };
+  const stopped = await listRecordedEnsembles(engine, servers);
+  if (stopped.length === 0) return { ensembles: [], isShared: false };
+  // A member may have started since the first list.
+  if (await isAnyInUse(servers, context))
+    return { ensembles: await listRunningEnsembles(engine, servers), isShared: false };
+  const containers = await findStoppedContainers(engine, await engine.listContainers({}), servers);
+  const isShared = containers.flat().some(({ labels }) => memberClusterOf(labels) === undefined);
+  return { ensembles: stopped, isShared };
+}
+
+/** `restoring` means other addresses, of an ensemble whose restore has not finished. */
+export type AddressRelation = 'own' | 'other' | 'restoring' | 'missing';
+
+/** Returns whether the addresses are those of the named ensemble. After a resize, one common address is enough. */
+export async function compareAddresses(
+  name: string,
+  servers: readonly ServerAddress[],
+  context: LocationContext,
+): Promise<AddressRelation> {
+  const { engine } = context;
+  const running = await listRunningEnsembles(engine, servers);
+  if (running.includes(name)) return 'own';
+  const observed = await observe(engine, name);
+  if (!observed.record) return 'missing';
+  if (running.length === 0 && (await hasRecordedAddress(engine, observed, servers))) {
+    if (!(await isAnyInUse(servers, context))) return 'own';
+    if ((await listRunningEnsembles(engine, servers)).includes(name)) return 'own';
+  }
+  return observed.restore ? 'restoring' : 'other';
+}
+
+/** The records have the addresses that zkd prints. The containers also show others, such as those of this machine. */
+async function listRunningEnsembles(engine: Engine, servers: readonly ServerAddress[]): Promise<string[]> {
+  const owners = await findAddressOwners(engine, servers);
+  if (owners.length > 0) return owners.map(({ name }) => name);
+  const containers = await findRunningContainers(engine, servers);
+  return [...new Set(containers.flatMap(({ labels }) => memberClusterOf(labels) ?? []))];
+}
+
+async function listRecordedEnsembles(engine: Engine, servers: readonly ServerAddress[]): Promise<string[]> {
+  const [ensembles, ownContainer] = await Promise.all([listLabelled(engine), engine.findOwnContainer()]);
+  const location = { endpoint: engine.endpoint, ownContainer };
+  return ensembles
+    .map(({ record, containers }) => ({ ...record, ports: portsInUse(record, containers) }))
+    .filter((record) => hasMemberAt(location, record, servers))
+    .map(({ cluster }) => cluster);
+}
+
+async function hasRecordedAddress(
+  engine: Engine,
+  observed: ObservedEnsemble,
+  servers: readonly ServerAddress[],
+): Promise<boolean> {
+  const location = { endpoint: engine.endpoint, ownContainer: observed.ownContainer };
+  const matches = (ensemble: ObservedEnsemble): boolean => {
+    const record = recordInUse(ensemble);
+    return record !== undefined && hasMemberAt(location, record, servers);
+  };
+  if (matches(observed)) return true;
+  // The labels of a volume have the ports of its creation. Reading its files takes a container, so that comes last.
+  return observed.members.size === 0 && matches(await observe(engine, observed.name, { readsVolumes: true }));
+}
+
+/** Returns whether anything accepts a connection at one of the addresses. A lost host is silent. */
+async function isAnyInUse(servers: readonly ServerAddress[], { probe }: LocationContext): Promise<boolean> {
+  const isInUse = async (server: ServerAddress): Promise<boolean> => {
+    try {
+      await probe(server, 'srvr', { timeoutMs: PROBE_TIMEOUT_MS });
+      return true;
+    } catch (error) {
+      if (!(error instanceof ZkdError)) throw error;
+      return !hasReason(error, 'port-closed') && !isUnreachable(error);
+    }
+  };
+  return (await Promise.all(servers.map(isInUse))).includes(true);
+}
+
+/** A server that accepts the connection and then says nothing, such as a paused one, has no such cause. */
+const isUnreachable = (error: ZkdError): boolean => hasReason(error, 'silent') && error.cause !== undefined;
