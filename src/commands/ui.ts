@@ -72,7 +72,7 @@ The URL contains an access token. Any user of this machine who knows the URL can
       probe: this.context.queryServer,
       inspectorOptions,
       engine: () => this.engine(),
-      identify: (engine: Engine) => identifyTarget(target, this.targets.context, engine),
+      identify: (engine: Engine) => identifyTarget(target, engine),
       connection: () => this.sessions.connection(),
       connect: () => this.sessions.connect(),
       findDataOrigin: () => liveOrigin(managedCluster?.name, uiContext.connection, inspectorOptions),

@@ -1,11 +1,13 @@
 /** Finds the containers for `containers logs` and `containers exec`, which also work while ZooKeeper is down. */
+import { locateEnsembles } from '../../cluster/index.js';
 import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
 import { ignoreError, markHandled } from '../../runtime/ignore-error.js';
-import { viewEngine, type EngineView, type SelectedRegistry } from '../../services/registry/index.js';
+import { hasKnownServers, viewEngine, type EngineView, type SelectedRegistry } from '../../services/registry/index.js';
 import {
   findLabelledReplicas,
   findReplicas,
+  MIN_ID_LENGTH,
   noReplicasError,
   type ReplicaQuery,
   type Replicas,
@@ -27,6 +29,8 @@ interface FinderContext {
   readonly targets: Targets;
   readonly output: Output;
   readonly hasOwnTimeout: boolean;
+  /** Whether a command will run in the container, so that the choice must be certain. */
+  readonly runsCommand?: boolean;
 }
 
 /** Whether ZooKeeper is down or gone. The containers of a service may outlive their ensemble. */
@@ -95,24 +99,47 @@ export class ReplicaFinder {
   }
 
   async #findByLabels(viewing: Promise<EngineView>, outage: unknown): Promise<Replicas> {
-    const { engine, output } = this.#context;
+    const { engine, output, runsCommand } = this.#context;
     const identity = await this.#identifyWithoutSession().catch(
       ignoreError('A container can still be selected by its name', { only: isOutage }),
     );
     const replicas = await findLabelledReplicas(this.#query, { engine, view: await viewing, identity });
-    if (!this.#isInOutage && replicas.service !== null)
-      output.printWarning(
-        `Only labels select the containers, because the registry is unavailable: ${messageOf(outage)}`,
-      );
+    const { name } = this.#query;
+    const { service, unproven } = replicas;
+    const cause = `because the registry is unavailable: ${messageOf(outage)}`;
+    if (unproven && runsCommand) throw unprovenChoiceError(unproven, outage);
+    if (!this.#isInOutage && service !== null) output.printWarning(`Only labels select the containers, ${cause}`);
+    if (!this.#isInOutage && unproven)
+      output.printWarning(`Using the container "${name}". It is unknown whether a service has that name, ${cause}`);
     this.#isInOutage = true;
     return replicas;
   }
 
-  /** The addresses of stopped members lead to no container, but ZKD_CLUSTER may name their ensemble. */
+  /** The addresses of stopped members lead to no running container, but they are still those of their ensemble. */
   async #identifyWithoutSession(): Promise<SelectedRegistry> {
     const { engine, identity, targets } = this.#context;
     const selected = await identity.read(engine);
-    const cluster = selected.cluster ?? (await confirmNamedCluster(await targets.first(), targets.context));
-    return { ...selected, cluster };
+    const target = await targets.first();
+    if (hasKnownServers(selected) || target.kind === 'ensemble' || target.route) return selected;
+    const named = await confirmNamedCluster(target, targets.context);
+    if (named !== undefined) return { ...selected, cluster: named };
+    const { ensembles, isShared } = await locateEnsembles(target.connect.servers, {
+      engine,
+      probe: targets.context.probe,
+    });
+    return ensembles.length === 1 && !isShared ? { ...selected, cluster: ensembles[0] } : selected;
   }
+}
+
+/** The error has the exit code of the outage. */
+function unprovenChoiceError({ id, name }: ContainerSummary, outage: unknown): unknown {
+  if (!(outage instanceof ZkdError)) return outage;
+  const finding = `It is unknown whether "${name}" is a service, and no label links the container "${name}" to this ZooKeeper`;
+  return outage.with({
+    message: `${finding}\n  ${outage.message}`,
+    suggestions: [
+      `To run the command in that container, use its id: ${id.slice(0, MIN_ID_LENGTH)}`,
+      ...outage.suggestions,
+    ],
+  });
 }

@@ -1,4 +1,5 @@
 /** Finds the managed ensemble behind a target, which the user may have selected by its addresses. */
+import type { AddressOwner } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import type { RegistryIdentity } from '../../services/registry/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -8,29 +9,19 @@ import { mayBeOnEngine, type Target } from './target.js';
 
 /**
  * Returns the ensemble that serves the target's requests. For addresses, that is the only ensemble with a running
- * member there. Without an engine there is none, unless the command needs the engine anyway and passes it.
+ * member there. Without an engine there is none.
  */
-export async function findServingEnsemble(
-  target: Target,
-  context: TargetContext,
-  getEngine?: () => Promise<Engine>,
-): Promise<string | undefined> {
+export async function findServingEnsemble(target: Target, context: TargetContext): Promise<string | undefined> {
   if (target.kind === 'ensemble') return target.cluster;
   if (!mayBeOnEngine(target)) return undefined;
-  const { servers } = target.connect;
-  const { findAddressOwners } = await import('./managed.js');
-  const owners = getEngine
-    ? await findAddressOwners(await getEngine(), servers)
-    : await context.findEnsemblesAt(servers);
-  return owners.length === 1 ? owners[0]?.name : undefined;
+  return onlyOwnerOf(await context.findEnsemblesAt(target.connect.servers));
 }
 
+const onlyOwnerOf = (owners: readonly AddressOwner[]): string | undefined =>
+  owners.length === 1 ? owners[0]?.name : undefined;
+
 /** Returns the name, servers and addresses by which containers and balancers are known to belong to the target. */
-export async function identifyTarget(
-  target: Target,
-  context: TargetContext,
-  engine: Engine,
-): Promise<RegistryIdentity> {
+export async function identifyTarget(target: Target, engine: Engine): Promise<RegistryIdentity> {
   if (target.kind === 'ensemble') return { cluster: target.cluster };
   const { route, connect } = target;
   const { identifyServers, locateServers } = await import('../../services/registry/index.js');
@@ -47,9 +38,9 @@ export async function identifyTarget(
   }
   // A container's connection string says nothing about servers behind a tunnel, even if it has the same addresses.
   if (route) return {};
-  const cluster = await findServingEnsemble(target, context, async () => engine);
-  const { unmanaged } = await locateServers(engine, { cluster, connect });
-  return { cluster, unmanaged, connect };
+  const { findAddressOwners } = await import('./managed.js');
+  const cluster = onlyOwnerOf(await findAddressOwners(engine, connect.servers));
+  return locateServers(engine, { cluster, connect });
 }
 
 /**

@@ -40,7 +40,7 @@ export class SessionIdentity {
   }
 
   async #identify(engine: Engine): Promise<SelectedRegistry> {
-    const identity = await identifyTarget(await this.#targets.first(), this.#targets.context, engine);
+    const identity = await identifyTarget(await this.#targets.first(), engine);
     return { ...identity, rivals: this.#access.rivals };
   }
 }

@@ -111,3 +111,29 @@ describe('a name that is both a service and a container', () => {
     expect(await world.run('containers:exec api --cluster zk -- true')).toMatchObject({ exitCode: 3 });
   });
 });
+
+describe('while ZooKeeper is down, a name that may be a service', () => {
+  beforeEach(async () => {
+    await world.start('db', {});
+    await world.start('api', { 'zkd.service': 'api' });
+    world.znodes.unreachable = 'No server responds';
+  });
+
+  it.each(['db', 'api'])('does not select the container %s, whose labels prove nothing', async (name) => {
+    const { exitCode, stderr } = await world.run(`containers:exec ${name} -- true`);
+    expect({ exitCode, started }).toEqual({ exitCode: 6, started: [] });
+    const [, id] = /use its id: (\w+)/.exec(stderr) ?? [];
+    expect(await world.run(`containers:exec ${id} -- true`)).toMatchObject({ exitCode: 42 });
+    expect(started).toMatchObject([{ container: name }]);
+  });
+
+  it('selects that container for its log, and zkd says what is unknown', async () => {
+    const { exitCode, stderr } = await world.run('containers:logs db');
+    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('unknown whether a service has that name')]);
+  });
+
+  it('selects an instance of a service by its own name', async () => {
+    await world.start('shop-api-1', { 'zkd.service': 'api' });
+    expect(await world.run('containers:exec shop-api-1 -- true')).toMatchObject({ exitCode: 42 });
+  });
+});

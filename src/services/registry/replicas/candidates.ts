@@ -15,7 +15,7 @@ import {
 } from '../records/container-owner.js';
 import type { EngineView, Registration } from '../records/join-containers.js';
 import { labelledService } from '../records/labels.js';
-import { OWNER_LABEL, ownershipOf, type RegistryIdentity } from '../records/ownership.js';
+import { hasKnownServers, OWNER_LABEL, ownershipOf, type RegistryIdentity } from '../records/ownership.js';
 
 /** Why a container is no candidate, although no rule of the agent excludes it. */
 export const UNKNOWN_OWNER =
@@ -65,9 +65,11 @@ export async function findCandidates(
   if (inspected.length === 0) return { candidates: [], skipped };
   const path = agentLeasePath(view.engine.id, root);
   const hasHadAgent = (await session.exists(path)) !== null;
-  const known: SelectedRegistry = identity ?? { cluster: (await readStoredRules(session, path)).cluster };
-  const selected = await withNeighbours(known, engine, inspected);
   const agent = await findAgent(session, view.engine.id, root);
+  const known: SelectedRegistry = identity ?? { cluster: (await readStoredRules(session, path)).cluster };
+  // A tunnel or a proxy hides the servers, but the running agent of this engine has identified them.
+  const identified = hasKnownServers(known) ? known : { ...known, cluster: agent.rules?.cluster };
+  const selected = await withNeighbours(identified, engine, inspected);
   const rules = { ...selected, advertise: agent.rules?.advertise, network: agent.rules?.network };
   for (const container of inspected) {
     // A record outweighs the filter and the container's network, but not its owner, because a restore can copy records.

@@ -6,13 +6,18 @@ import { findSimilarWords } from '../../../runtime/text/similar-words.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { inspectAll } from '../../../servers/access/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import { belongsElsewhere, describeOtherOwner, withNeighbours } from '../records/container-owner.js';
+import {
+  belongsElsewhere,
+  describeOtherOwner,
+  withNeighbours,
+  type SelectedRegistry,
+} from '../records/container-owner.js';
 import type { EngineView, Registration } from '../records/join-containers.js';
 import { labelledService } from '../records/labels.js';
 import { listRegistrations } from '../records/list-registrations.js';
 import { findCandidates, isCreatedFor, listInstances, UNKNOWN_OWNER, type LocalEngine } from './candidates.js';
 
-const MIN_ID_LENGTH = 12;
+export const MIN_ID_LENGTH = 12;
 const UNCHECKED_OWNER = 'its labels do not name this ZooKeeper, which is unavailable. Select it by its own name';
 
 export interface ReplicaQuery {
@@ -34,6 +39,8 @@ export interface Replicas {
   readonly skipped: readonly SkippedReplica[];
   /** The other ZooKeeper of a container that was selected by its own name. */
   readonly otherOwner?: string;
+  /** The container with the name, if that name may as well mean a service, which could not be looked up. */
+  readonly unproven?: ContainerSummary;
   /** The paths of the records that the session may not read. */
   readonly denied: readonly string[];
 }
@@ -75,7 +82,16 @@ export async function findLabelledReplicas(
     return { container: container.name, cause: owner === undefined ? UNCHECKED_OWNER : `it belongs to ${owner}` };
   });
   const undecided = others.filter((container) => !belongsElsewhere(container, selected));
-  return orNamedContainer({ service, containers, skipped, denied: [] }, undecided, local);
+  const replicas = orNamedContainer({ service, containers, skipped, denied: [] }, undecided, local);
+  const [named] = replicas.service === null ? replicas.containers : [];
+  return named && !isProvenChoice(named, service, identity) ? { ...replicas, unproven: named } : replicas;
+}
+
+/** Whether `name` clearly means this container: it is its id, or the name of an instance of another service. */
+function isProvenChoice(container: ContainerSummary, name: string, selected: SelectedRegistry): boolean {
+  if (container.name !== name) return true;
+  const service = labelledService(container.labels);
+  return service !== undefined && service !== name && !belongsElsewhere(container, selected);
 }
 
 function describeRemoteInstances(registrations: readonly Registration[], view: EngineView): SkippedReplica[] {

@@ -4,6 +4,7 @@ export {
   findLabelledReplicas,
   findNamedContainer,
   findReplicas,
+  MIN_ID_LENGTH,
   noReplicasError,
   type ReplicaQuery,
   type Replicas,
