@@ -140,7 +140,7 @@ export { generateRunName, removeAbandoned, withEnsemble } from './actions/lifecy
 export { traceEnsemble, traceFolder, traceServers } from './logs/trace.js';
 export { findCurrentId } from './observe/current-id.js';
 export { compareAddresses, locateEnsembles, type AddressCandidates } from './observe/locate-ensemble.js';
-export { findAddressOwners, type AddressOwner } from './observe/address-owners.js';
+export { findAddressOwners } from './observe/address-owners.js';
 export { findPurgeObstacles, refreshAfterPurge } from './actions/files/purge-guard.js';
 export { listMemberVolumes, type MemberVolumes } from './actions/files/member-volumes.js';
 export { suggestRenewal } from './model/renewal.js';

@@ -19,8 +19,6 @@ export interface FlagDefinition {
   readonly allowNo?: boolean;
   readonly env?: string;
   readonly exclusive?: readonly unknown[];
-  /** A variable that applies only if another flag is on the command line. */
-  readonly dependentVariable?: { readonly name: string; readonly requiresOneOf: readonly string[] };
 }
 
 export type FlagDefinitions = Readonly<Record<string, FlagDefinition>>;
@@ -63,7 +61,7 @@ export class Invocation {
     this.child = child;
     this.#tokens = tokens;
     this.#env = env;
-    const ofTopic = withTopicVariables(withDependentVariables(flags, this.isExplicit), this.topic, env);
+    const ofTopic = withTopicVariables(flags, this.topic, env);
     this.flags = dropExcludedVariables(ofTopic, this.isExplicit);
   }
 
@@ -119,14 +117,6 @@ export class Invocation {
   explicitValueOf(flag: string): string | undefined {
     return this.#tokens.findLast((token) => token.flag === flag)?.input;
   }
-}
-
-function withDependentVariables(flags: FlagDefinitions, isExplicit: (flag: string) => boolean): FlagDefinitions {
-  const adapt = (definition: FlagDefinition): FlagDefinition => {
-    const variable = definition.dependentVariable;
-    return variable?.requiresOneOf.some(isExplicit) ? { ...definition, env: variable.name } : definition;
-  };
-  return Object.fromEntries(Object.entries(flags).map(([name, definition]) => [name, adapt(definition)]));
 }
 
 /** Finds the flags among the words before `--`. Never rejects, because the command reports mistakes later. */

@@ -54,7 +54,7 @@ export async function confirmVariables(
   const relation = await compareAddresses(name, connect.servers, { engine, probe: context.probe });
   if (relation === 'own' || relation === 'missing' || (relation === 'restoring' && isRestore)) return;
   const [owner] = await context.findEnsemblesAt(connect.servers);
-  if (owner) throw variableConflictError({ owner: owner.name, cluster, chroot: connect.chroot, side: FIRST_SIDE });
+  if (owner !== undefined) throw variableConflictError({ owner, cluster, chroot: connect.chroot, side: FIRST_SIDE });
   throw otherServersError(cluster, connect);
 }
 

@@ -1,26 +1,27 @@
 /**
  * Checks environment variables against the ensembles on the engine, for commands that do not otherwise need an engine.
  */
-import type { AddressOwner } from '../../cluster/index.js';
 import type { EndpointOptions, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import type { ServerAddress } from '../../zookeeper/index.js';
 import type { CommandContext } from '../command-context.js';
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
-import type { TargetContext } from './resolve-target.js';
 import { variableOf, type Side } from './side.js';
 
 /** How long to wait for the engine. An unresponsive engine must not delay a command that does not otherwise need it. */
 const ENGINE_TIMEOUT_MS = 3000;
 
+/** Returns the result of `query`, or undefined if no engine responds within a few seconds. */
+export type OptionalEngineQuery = <T>(query: (engine: Engine) => Promise<T>) => Promise<T | undefined>;
+
 /** Returns the ensembles that have one of these servers, or an empty list if no engine is available. */
 export async function findEnsemblesAt(
   servers: readonly ServerAddress[],
-  query: TargetContext['queryOptionalEngine'],
-): Promise<AddressOwner[]> {
+  query: OptionalEngineQuery,
+): Promise<string[]> {
   const loading = import('./managed.js');
-  const search = async (engine: Engine): Promise<AddressOwner[]> => (await loading).findAddressOwners(engine, servers);
+  const search = async (engine: Engine): Promise<string[]> => (await loading).findAddressOwners(engine, servers);
   return (await query(search)) ?? [];
 }
 

@@ -1,5 +1,4 @@
 /** Finds the managed ensemble behind a target, which the user may have selected by its addresses. */
-import type { AddressOwner } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import type { RegistryIdentity } from '../../services/registry/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -17,8 +16,7 @@ export async function findServingEnsemble(target: Target, context: TargetContext
   return onlyOwnerOf(await context.findEnsemblesAt(target.connect.servers));
 }
 
-const onlyOwnerOf = (owners: readonly AddressOwner[]): string | undefined =>
-  owners.length === 1 ? owners[0]?.name : undefined;
+const onlyOwnerOf = (owners: readonly string[]): string | undefined => (owners.length === 1 ? owners[0] : undefined);
 
 /** Returns the name, servers and addresses by which containers and balancers are known to belong to the target. */
 export async function identifyTarget(target: Target, engine: Engine): Promise<RegistryIdentity> {

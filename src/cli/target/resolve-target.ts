@@ -1,5 +1,4 @@
 /** Turns a selection into a target. This asks the engine only if the selection alone is not enough. */
-import type { AddressOwner } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { DockerRequest } from '../../servers/containers/index.js';
@@ -14,7 +13,7 @@ import {
 } from '../../zookeeper/index.js';
 import { explainMissingContainers, listRemoteNames } from '../hints/remotes.js';
 import { resolveTls } from './credentials.js';
-import { variableConflictError } from './ensemble-variables.js';
+import { variableConflictError, type OptionalEngineQuery } from './ensemble-variables.js';
 import { parseKubeRequest } from './kube.js';
 import { checkExecVia, parseRoute, rejectOtherRoutes, rejectWithoutConnect } from './route.js';
 import { hasAccessFlags, type Selection } from './selection.js';
@@ -30,9 +29,8 @@ export interface TargetContext {
   readonly onlyReads: boolean;
   engine(): Promise<Engine>;
   /** Returns the ensembles that have a running member at one of these addresses, or none without an engine. */
-  findEnsemblesAt(servers: readonly ServerAddress[]): Promise<AddressOwner[]>;
-  /** Returns the result of `query`, or undefined if no engine responds within a few seconds. */
-  queryOptionalEngine<T>(query: (engine: Engine) => Promise<T>): Promise<T | undefined>;
+  findEnsemblesAt(servers: readonly ServerAddress[]): Promise<string[]>;
+  readonly queryOptionalEngine: OptionalEngineQuery;
   readonly probe: FourLetterProbe;
   findKubeServers(request: KubeRequest, chroot: string | null): Promise<FoundServers>;
   findDockerServers(request: Omit<DockerRequest, 'interruption'>, chroot: string | null): Promise<FoundServers>;
@@ -103,9 +101,9 @@ async function compareVariables(
 ): Promise<string | undefined> {
   if (cluster === undefined || isExplicit('connect')) return undefined;
   const owners = await context.findEnsemblesAt(servers);
-  const otherOwner = owners.find(({ name }) => name !== cluster);
-  if (!otherOwner) return owners[0]?.name;
-  throw variableConflictError({ owner: otherOwner.name, cluster, chroot, side });
+  const otherOwner = owners.find((name) => name !== cluster);
+  if (otherOwner === undefined) return owners[0];
+  throw variableConflictError({ owner: otherOwner, cluster, chroot, side });
 }
 
 /**

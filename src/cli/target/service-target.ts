@@ -27,7 +27,7 @@ async function needsName(
   { context }: Targets,
 ): Promise<boolean> {
   const owners = await context.findEnsemblesAt(servers);
-  if (owners.some(({ name }) => name === cluster)) return false;
+  if (owners.includes(cluster)) return false;
   const engine = await context.engine();
   const created = await listCreationTargets(services, engine);
   const byAddress = created.filter((target) => target.cluster === undefined);

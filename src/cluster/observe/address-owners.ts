@@ -9,31 +9,25 @@ import { publishedEndpointOf, reachabilityOf } from './reachability.js';
 import type { ClientLocation } from '../topology/client-location.js';
 import { desiredMembers } from '../model/members.js';
 
-export interface AddressOwner {
-  readonly name: string;
-  readonly isEphemeral: boolean;
-}
-
 /**
  * Returns the ensembles that have a running member at one of these addresses. Stopped members do not count, because
  * their ports may now lead to any other server, for example through a tunnel.
  */
-export async function findAddressOwners(engine: Engine, servers: readonly ServerAddress[]): Promise<AddressOwner[]> {
+export async function findAddressOwners(engine: Engine, servers: readonly ServerAddress[]): Promise<string[]> {
   const [containers, ownContainer] = await Promise.all([
     engine.listContainers({ [LABEL.cluster]: true, [LABEL.member]: true }),
     engine.findOwnContainer(),
   ]);
   const location = { endpoint: engine.endpoint, ownContainer };
   const requested = servers.map((server) => normalize(formatServer(server)));
-  const owners = new Map<string, AddressOwner>();
+  const owners = new Set<string>();
   for (const { labels } of containers.filter(isUp)) {
     const record = isKnownSchema(labels) ? readRecord(labels) : undefined;
     if (!record) continue;
     const addresses = addressesOf(location, record, Number(labels[LABEL.member]));
-    if (addresses.some((address) => requested.includes(normalize(address))))
-      owners.set(record.cluster, { name: record.cluster, isEphemeral: record.settings.ephemeral });
+    if (addresses.some((address) => requested.includes(normalize(address)))) owners.add(record.cluster);
   }
-  return [...owners.values()];
+  return [...owners];
 }
 
 /** Returns whether a member has one of these addresses, whether it is running or not. */

@@ -68,7 +68,7 @@ export async function compareAddresses(
 /** The records have the addresses that zkd prints. The containers also show others, such as those of this machine. */
 async function listRunningEnsembles(engine: Engine, servers: readonly ServerAddress[]): Promise<string[]> {
   const owners = await findAddressOwners(engine, servers);
-  if (owners.length > 0) return owners.map(({ name }) => name);
+  if (owners.length > 0) return owners;
   const containers = await findRunningContainers(engine, servers);
   return [...new Set(containers.flatMap(({ labels }) => memberClusterOf(labels) ?? []))];
 }
