@@ -139,7 +139,12 @@ export { chooseScenarios, type ScenarioResult } from './drill/scenarios.js';
 export { generateRunName, removeAbandoned, withEnsemble } from './actions/lifecycle/run.js';
 export { traceEnsemble, traceFolder, traceServers } from './logs/trace.js';
 export { findCurrentId } from './observe/current-id.js';
-export { compareAddresses, locateEnsembles, type AddressCandidates } from './observe/locate-ensemble.js';
+export {
+  compareAddresses,
+  locateEnsembles,
+  type AddressCandidates,
+  type AddressRelation,
+} from './observe/locate-ensemble.js';
 export { findAddressOwners } from './observe/address-owners.js';
 export { findPurgeObstacles, refreshAfterPurge } from './actions/files/purge-guard.js';
 export { listMemberVolumes, type MemberVolumes } from './actions/files/member-volumes.js';

@@ -2,7 +2,13 @@
  * Applies ZKD_CONNECT to the commands that work on a managed ensemble by its name if they can, such as `cluster status`
  * and `lb up`. `cluster env` sets that variable for managed ensembles, too.
  */
-import { compareAddresses, locateEnsembles, parseClusterName, type AddressCandidates } from '../../cluster/index.js';
+import {
+  compareAddresses,
+  locateEnsembles,
+  parseClusterName,
+  type AddressCandidates,
+  type AddressRelation,
+} from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { hasCode, ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -34,6 +40,15 @@ export async function findEnsembleAt(connect: ConnectTarget, context: TargetCont
   });
 }
 
+export async function compareWithEnsemble(
+  cluster: string,
+  { servers }: ConnectTarget,
+  context: TargetContext,
+): Promise<AddressRelation> {
+  const name = parseClusterName(cluster);
+  return compareAddresses(name, servers, { engine: await context.engine(), probe: context.probe });
+}
+
 interface VariableCheck {
   readonly cluster: string;
   readonly connect: ConnectTarget;
@@ -49,9 +64,7 @@ export async function confirmVariables(
   { cluster, connect, isRestore }: VariableCheck,
   context: TargetContext,
 ): Promise<void> {
-  const name = parseClusterName(cluster);
-  const engine = await context.engine();
-  const relation = await compareAddresses(name, connect.servers, { engine, probe: context.probe });
+  const relation = await compareWithEnsemble(cluster, connect, context);
   if (relation === 'own' || relation === 'missing' || (relation === 'restoring' && isRestore)) return;
   const [owner] = await context.findEnsemblesAt(connect.servers);
   if (owner !== undefined) throw variableConflictError({ owner, cluster, chroot: connect.chroot, side: FIRST_SIDE });

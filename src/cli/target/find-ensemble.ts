@@ -2,7 +2,6 @@
 import type { Engine } from '../../engine/index.js';
 import type { RegistryIdentity } from '../../services/registry/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import { sharesServer } from '../../zookeeper/index.js';
 import type { TargetContext } from './resolve-target.js';
 import { mayBeOnEngine, type Target } from './target.js';
 
@@ -60,10 +59,9 @@ export async function confirmNamedCluster(target: Target, context: TargetContext
   if (target.kind !== 'addresses' || !mayBeOnEngine(target)) return undefined;
   const { namedCluster, connect } = target;
   if (namedCluster === undefined) return undefined;
-  const { readAccess } = await import('./managed.js');
-  const access = await context
-    .engine()
-    .then((engine) => readAccess(engine, namedCluster))
-    .catch(ignoreError('The connection string works without the ensemble'));
-  return access && sharesServer(access.servers, connect.servers) ? namedCluster : undefined;
+  const { compareWithEnsemble } = await import('./connect-variable.js');
+  const relation = await compareWithEnsemble(namedCluster, connect, context).catch(
+    ignoreError('The connection string works without the ensemble'),
+  );
+  return relation === 'own' ? namedCluster : undefined;
 }

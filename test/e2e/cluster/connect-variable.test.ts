@@ -1,5 +1,7 @@
 /** With ZKD_CONNECT, the `cluster` commands work on the servers at that address, whoever has it at the moment. */
+import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -27,6 +29,14 @@ it("the address selects an ensemble, also a stopped one, until another ZooKeeper
   await succeed(['cluster', 'stop', name]);
   expect((await run('cluster wait --for stopped')).stdout).toContain(name);
   expect((await run('cluster wait --for stopped', both)).stdout).toContain(name);
+
+  // The engine does not know a tunnel that has taken the port.
+  expect(await run('znode history /', both)).toMatchObject({ exitCode: 9 });
+  const tunnel = createServer((socket) => socket.destroy()).listen(Number(connect.split(':')[1]), '127.0.0.1');
+  await once(tunnel, 'listening');
+  const results = [await run('cluster status', both), await run('znode history /', both)];
+  await once(tunnel.close(), 'close');
+  expect(results).toMatchObject([{ exitCode: 2 }, { exitCode: 6 }]);
 
   const other = `${name}-other`;
   ensembles.defer(() => docker('rm', '--force', '--volumes', other));
