@@ -142,6 +142,7 @@ export { findCurrentId } from './observe/current-id.js';
 export {
   compareAddresses,
   locateEnsembles,
+  locateOtherEnsembles,
   type AddressCandidates,
   type AddressRelation,
 } from './observe/locate-ensemble.js';

@@ -69,10 +69,17 @@ describe('a ZKD_CONNECT that points to another ensemble than ZKD_CLUSTER', () =>
     });
   });
 
-  it('is ignored while that ensemble is stopped, because something else may use its port', async () => {
+  it('is also noticed while that ensemble is stopped', async () => {
     const { run, engine } = await createTwoEnsembles();
     await engine.stopContainer('zkd-live-1', { timeoutMs: 0 });
-    expect(await run('znode set /app new', env)).toMatchObject({ exitCode: 0 });
+    expect(await run('znode get /app', env)).toMatchObject({ exitCode: 2 });
+  });
+
+  it('is used if another server responds at the port of that stopped ensemble', async () => {
+    const { run, engine } = await createTwoEnsembles();
+    await engine.stopContainer('zkd-live-1', { timeoutMs: 0 });
+    const queryServer = async () => 'Mode: standalone';
+    expect(await run('znode set /app new', env, { queryServer })).toMatchObject({ exitCode: 0 });
   });
 });
 

@@ -9,6 +9,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 import { clusterFlag } from '../flags/target/cluster.js';
 import { engineFlags } from '../flags/target/engine.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { ACCESS_SETTINGS } from '../../servers/remotes/index.js';
 import { formatConnectString } from '../../zookeeper/index.js';
 import { connectOfVariable } from '../target/selection.js';
 
@@ -46,7 +47,10 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     if (!connect) return;
     const { command } = this.invocation;
     const address = formatConnectString(connect);
-    const message = `zkd has found no ensemble of its own at ZKD_CONNECT (${address}), and "zkd ${command}" needs --connect for other servers`;
+    const accessFlag = ACCESS_SETTINGS.find(this.invocation.isExplicit);
+    const message = accessFlag
+      ? `"zkd ${command}" needs --connect for --${accessFlag}, even if ZKD_CONNECT is set`
+      : `zkd has found no managed ensemble at ZKD_CONNECT (${address}), and "zkd ${command}" needs --connect for other servers`;
     throw new ZkdError('usage', message, {
       suggestions: [
         cmd`zkd ${command.split(' ')} ${withFlag} --connect ${address}`,

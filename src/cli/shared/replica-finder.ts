@@ -17,6 +17,7 @@ import type { Sessions } from '../base/sessions.js';
 import type { Output } from '../output/output.js';
 import { confirmNamedCluster } from '../target/find-ensemble.js';
 import type { SessionIdentity } from '../target/registry-identity.js';
+import { connectOfVariable } from '../target/selection.js';
 import type { Targets } from '../target/targets.js';
 
 /** An outage is a likely reason to read logs, so it must not delay them. An explicit `--timeout` replaces this. */
@@ -123,6 +124,8 @@ export class ReplicaFinder {
     if (hasKnownServers(selected) || target.kind === 'ensemble' || target.route) return selected;
     const named = await confirmNamedCluster(target, targets.context);
     if (named !== undefined) return { ...selected, cluster: named };
+    // The ensemble in ZKD_CLUSTER may be gone, and a stopped one may have had the same ports.
+    if (targets.selection.cluster !== undefined && connectOfVariable(targets.selection)) return selected;
     const { ensembles, isShared } = await locateEnsembles(target.connect.servers, {
       engine,
       probe: targets.context.probe,

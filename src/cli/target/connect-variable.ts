@@ -52,23 +52,28 @@ export async function compareWithEnsemble(
 interface VariableCheck {
   readonly cluster: string;
   readonly connect: ConnectTarget;
-  /** Whether the command may continue a restore, which may have given the ensemble new ports. */
+  /** Whether the command is a restore, which creates a missing ensemble with any free ports. */
   readonly isRestore?: boolean;
 }
 
 /**
- * Rejects with `usage` unless ZKD_CONNECT has the address of the ensemble in ZKD_CLUSTER. An ensemble that has been
- * removed has no address to compare, so the command reports it as missing, or creates it.
+ * Rejects with `usage` unless ZKD_CONNECT has the address of the ensemble in ZKD_CLUSTER. The variables of an
+ * ensemble that has been removed stay valid while nothing else responds at that address.
  */
 export async function confirmVariables(
   { cluster, connect, isRestore }: VariableCheck,
   context: TargetContext,
 ): Promise<void> {
   const relation = await compareWithEnsemble(cluster, connect, context);
-  if (relation === 'own' || relation === 'missing' || (relation === 'restoring' && isRestore)) return;
-  const [owner] = await context.findEnsemblesAt(connect.servers);
+  if (relation === 'own' || relation === 'gone' || (relation === 'absent' && isRestore)) return;
+  const owner = (await context.findEnsemblesAt(connect.servers)).find((name) => name !== cluster);
   if (owner !== undefined) throw variableConflictError({ owner, cluster, chroot: connect.chroot, side: FIRST_SIDE });
-  throw otherServersError(cluster, connect);
+  const error = otherServersError(cluster, connect);
+  if (relation !== 'taken') throw error;
+  const address = formatConnectString(connect);
+  throw error.with({
+    message: `Ensemble "${cluster}" of ZKD_CLUSTER is stopped, and another process responds at ZKD_CONNECT (${address})`,
+  });
 }
 
 export function otherServersError(cluster: string, connect: ConnectTarget): ZkdError {

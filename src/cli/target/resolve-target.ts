@@ -96,14 +96,21 @@ export function rejectConflictingFlags({ side, argument, isExplicit }: Selection
  */
 async function compareVariables(
   { side, cluster, isExplicit }: Selection,
-  { servers, chroot }: ConnectTarget,
+  connect: ConnectTarget,
   context: TargetContext,
 ): Promise<string | undefined> {
   if (cluster === undefined || isExplicit('connect')) return undefined;
-  const owners = await context.findEnsemblesAt(servers);
+  const loading = import('./managed.js');
+  const search = async (engine: Engine): Promise<string[]> => {
+    const running = await (await loading).findAddressOwners(engine, connect.servers);
+    if (running.length > 0) return running;
+    const { locateOtherEnsembles } = await import('./located.js');
+    return locateOtherEnsembles(cluster, connect.servers, { engine, probe: context.probe });
+  };
+  const owners = (await context.queryOptionalEngine(search)) ?? [];
   const otherOwner = owners.find((name) => name !== cluster);
   if (otherOwner === undefined) return owners[0];
-  throw variableConflictError({ owner: otherOwner, cluster, chroot, side });
+  throw variableConflictError({ owner: otherOwner, cluster, chroot: connect.chroot, side });
 }
 
 /**

@@ -44,10 +44,16 @@ export async function locateEnsembles(
   return { ensembles: stopped, isShared };
 }
 
-/** `restoring` means other addresses, of an ensemble whose restore has not finished. */
-export type AddressRelation = 'own' | 'other' | 'restoring' | 'missing';
+/**
+ * How addresses relate to a named ensemble:
+ * - `own`: they are its addresses. After a resize, one common address is enough.
+ * - `other`: they are not, or a running member of another ensemble has one of them too.
+ * - `taken`: it is stopped, and something else responds at its addresses.
+ * - `gone`: it does not exist, and nothing responds there.
+ * - `absent`: it does not exist while something responds there, or its restore with other ports has not finished.
+ */
+export type AddressRelation = 'own' | 'other' | 'taken' | 'gone' | 'absent';
 
-/** Returns whether the addresses are those of the named ensemble. After a resize, one common address is enough. */
 export async function compareAddresses(
   name: string,
   servers: readonly ServerAddress[],
@@ -55,14 +61,25 @@ export async function compareAddresses(
 ): Promise<AddressRelation> {
   const { engine } = context;
   const running = await listRunningEnsembles(engine, servers);
-  if (running.includes(name)) return 'own';
+  if (running.includes(name)) return running.length === 1 ? 'own' : 'other';
   const observed = await observe(engine, name);
-  if (!observed.record) return 'missing';
-  if (running.length === 0 && (await hasRecordedAddress(engine, observed, servers))) {
-    if (!(await isAnyInUse(servers, context))) return 'own';
-    if ((await listRunningEnsembles(engine, servers)).includes(name)) return 'own';
-  }
-  return observed.restore ? 'restoring' : 'other';
+  if (!observed.record) return running.length > 0 || (await isAnyInUse(servers, context)) ? 'absent' : 'gone';
+  if (running.length > 0 || !(await hasRecordedAddress(engine, observed, servers)))
+    return observed.restore ? 'absent' : 'other';
+  if (!(await isAnyInUse(servers, context))) return 'own';
+  // A member may have started since the first list.
+  return (await listRunningEnsembles(engine, servers)).includes(name) ? 'own' : 'taken';
+}
+
+/** Returns the ensembles that have these addresses, if the named one exists and has others. */
+export async function locateOtherEnsembles(
+  name: string,
+  servers: readonly ServerAddress[],
+  context: LocationContext,
+): Promise<string[]> {
+  const { ensembles, isShared } = await locateEnsembles(servers, context);
+  if (ensembles.length === 0 || ensembles.includes(name) || isShared) return [];
+  return (await compareAddresses(name, servers, context)) === 'other' ? [...ensembles] : [];
 }
 
 /** The records have the addresses that zkd prints. The containers also show others, such as those of this machine. */

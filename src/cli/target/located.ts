@@ -1,0 +1,2 @@
+/** Like `managed.ts`, for the rarer addresses that have no running member. */
+export { locateOtherEnsembles } from '../../cluster/index.js';
