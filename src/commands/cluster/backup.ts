@@ -148,6 +148,7 @@ A single argument is the FILE if it is not a valid name, or if a flag selects th
     file: string | undefined,
     { verify, dir, keep }: { verify: boolean; dir?: string; keep?: number },
   ): void {
+    if (file === '') throw new ZkdError('usage', 'FILE is empty');
     if (file !== undefined && dir !== undefined)
       throw new ZkdError('usage', 'FILE cannot be used with --dir, which generates the file name');
     if (keep !== undefined && dir === undefined) throw new ZkdError('usage', '--keep requires --dir');

@@ -173,7 +173,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
       {
         from,
         name,
-        isNameFromVariable: argument === undefined && !TARGET_FLAGS.some(this.invocation.isExplicit),
+        isNameImplied: argument === undefined && !TARGET_FLAGS.some(this.invocation.isExplicit),
         flags: formatFlags(raw, REPEATED_FLAGS),
         checkName: (chosen) => this.#useTarget(chosen, from, argument),
         before: flags.before,

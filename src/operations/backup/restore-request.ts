@@ -12,8 +12,8 @@ export interface RestoreRequest {
   readonly yes: boolean;
   /** The name of the ensemble. It defaults to the name in the backup. */
   readonly name: string | undefined;
-  /** Whether only a variable has set the name. */
-  readonly isNameFromVariable?: boolean;
+  /** Whether the name is not on the command line. */
+  readonly isNameImplied?: boolean;
   /** The command's flags besides `--from-*` and `--replace`. `status` shows them if the restore is interrupted. */
   readonly flags?: readonly string[];
   /** Throws if the ensemble must not have this name, which may be the one in the backup. */

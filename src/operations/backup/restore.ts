@@ -97,7 +97,8 @@ async function prepareRestore(request: RestoreRequest, context: UpContext, defer
   const sourceFile = isOwn ? (earlier?.source ?? resolve(request.folder, `${name}-restoring-${id}.tar.gz`)) : undefined;
   if (sourceFile !== undefined && !dryRun) defer(() => removeUnusedSource(engine, name, sourceFile));
   const args = argumentsOf({ ...request, name });
-  return { request: namedRequest, plan: { ...plan, id, args, sourceFile, source: opened.source }, target, earlier };
+  const writePlan = { ...plan, id, args, sourceFile, source: opened.source, owner: opened.ensemble?.cluster };
+  return { request: namedRequest, plan: writePlan, target, earlier };
 }
 
 async function executeRestore(
@@ -108,7 +109,9 @@ async function executeRestore(
   const { backup } = plan;
   const warnings = await listApplicationWarnings(request, plan, target, context);
   for (const warning of warnings) context.observer.warn(warning);
-  const hasAsked = target.exists && request.replace && (await confirmOtherEnsemble(request, backup.cluster, context));
+  // The command of `cluster run` knows its ensemble only from the variables, and may load any data into it.
+  const isAtRisk = target.exists && request.replace && !target.isTemporary;
+  const hasAsked = isAtRisk && (await confirmOtherEnsemble(request, plan.owner, context));
   const finished = earlier?.isFilled && (await finishRestore(request, plan, earlier, context));
   if (finished) return finished;
   const steps = describeSteps(request, plan, target);
@@ -129,19 +132,20 @@ async function executeRestore(
 }
 
 /**
- * Requires the ensemble's name, or a confirmation on a terminal, before the data of another ensemble replaces its own.
- * A variable may be left over in the shell. Returns whether it asked.
+ * Requires the ensemble's name, or a confirmation on a terminal, before data that is not known to be its own replaces
+ * it, because a variable may be left over in the shell. Returns whether it asked.
  */
 async function confirmOtherEnsemble(
-  { name, from, isNameFromVariable, dryRun, yes }: NamedRequest,
-  source: string,
+  { name, from, isNameImplied, dryRun, yes }: NamedRequest,
+  owner: string | undefined,
   { confirm }: UpContext,
 ): Promise<boolean> {
-  if (!isNameFromVariable || source === name) return false;
-  const finding = `A variable selects ensemble "${name}", but the data is that of ensemble "${source}"`;
+  if (!isNameImplied || owner === name) return false;
+  const origin = owner === undefined ? 'may be that of another ZooKeeper' : `is that of ensemble "${owner}"`;
+  const finding = `The command line does not name ensemble "${name}", and the data ${origin}`;
   // A backup on stdin rules out a prompt, even on a terminal.
   if (confirm === undefined || 'stdin' in from) {
-    throw new ZkdError('usage', `${finding}, so --replace needs the name`, {
+    throw new ZkdError('usage', `${finding}. --replace then needs the name`, {
       suggestions: [advice`To replace the data of "${name}", add ${cmd`--cluster ${name}`}`],
       details: { cluster: name },
     });
@@ -167,6 +171,8 @@ interface WritePlan extends RestorePlan {
   readonly id: string;
   readonly args: readonly string[];
   readonly source: DataSource;
+  /** The ensemble from which the data comes. Folders, volumes, containers and snapshots do not say that. */
+  readonly owner: string | undefined;
   /** The file in which the restored data is saved. Only set if the data comes from the ensemble itself. */
   readonly sourceFile: string | undefined;
 }

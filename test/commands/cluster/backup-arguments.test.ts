@@ -50,6 +50,7 @@ describe('the arguments of cluster backup', () => {
   it.each([
     ['zk a.tgz -o b.tgz', '--output'],
     ['zk -o json', '--json'],
+    ['zk --output=', 'FILE is empty'],
     ['a.tgz zk', 'zkd cluster backup zk a.tgz'],
     ['zk a.tgz --cluster staging', 'Two different ensembles'],
     ['zk a.tgz --connect other', '--connect'],

@@ -59,6 +59,8 @@ export interface RestoreTarget {
   readonly privateValues: PrivateValues;
   /** Whether there are members or data that a restore would replace. */
   readonly exists: boolean;
+  /** Whether `cluster run` has created the ensemble for one command. */
+  readonly isTemporary: boolean;
   /** An earlier restore that did not finish. Its `isFilled` is set if only the last steps are missing. */
   readonly earlier: ObservedRestore | undefined;
 }
@@ -92,6 +94,7 @@ export async function findRestoreTarget(engine: Engine, name: string): Promise<R
     image: record && ((await engine.findImage(record.image.id))?.id ?? record.image.used),
     settings: record?.settings,
     exists,
+    isTemporary: record?.owner !== undefined,
     kept: exists ? settingsToKeep(record) : restore?.kept,
     privateValues: record?.settings.ephemeral ? await readPrivateValues(engine, observed) : new Map(),
     earlier: restore,

@@ -27,12 +27,15 @@ it('every command that selects its target with --connect reads ZKD_CONNECT', () 
 });
 
 describe.each(commands)('%s', (command) => {
-  it.each([STAGING, 'other:2181'])('changes nothing if ZKD_CONNECT=%s is not that of ZKD_CLUSTER', async (connect) => {
-    const { contact } = await createTargetWorld();
-    const { exitCode, stderr, mutations } = await contact(`ZKD_CLUSTER=zk ZKD_CONNECT=${connect} ${lineOf(command)}`);
-    expect({ exitCode, mutations }).toEqual({ exitCode: 2, mutations: [] });
-    expect(stderr).toMatch(/ZKD_CONNECT.*ZKD_CLUSTER|ZKD_CLUSTER.*ZKD_CONNECT/);
-  });
+  it.each([STAGING, 'other:2181', `${ZK},${STAGING}`])(
+    'changes nothing if ZKD_CONNECT=%s is not that of ZKD_CLUSTER',
+    async (connect) => {
+      const { contact } = await createTargetWorld();
+      const { exitCode, stderr, mutations } = await contact(`ZKD_CLUSTER=zk ZKD_CONNECT=${connect} ${lineOf(command)}`);
+      expect({ exitCode, mutations }).toEqual({ exitCode: 2, mutations: [] });
+      expect(stderr).toMatch(/ZKD_CONNECT.*ZKD_CLUSTER|ZKD_CLUSTER.*ZKD_CONNECT/);
+    },
+  );
 });
 
 it.each([
@@ -112,6 +115,14 @@ describe('after the ensemble of both variables has been removed', () => {
     const { stdout, stderr } = await contact(`${variables} cluster restore --from-dir data --dry-run`);
     expect(stdout, stderr).toContain('staging: would be restored');
   });
+
+  it('only a restore accepts that another ZooKeeper has its address', async () => {
+    const { contact } = await createTargetWorld();
+    const run = (line: string) => contact(`ZKD_CLUSTER=gone ZKD_CONNECT=${STAGING} ${line}`);
+    for (const line of ['cluster wait --for gone', 'containers rm web --force --missing-ok'])
+      expect(await run(line)).toMatchObject({ exitCode: 2 });
+    expect((await run('cluster restore --from-dir data --dry-run')).stdout).toContain('gone: would be restored');
+  });
 });
 
 describe('cluster restore --replace with the backup of another ensemble', () => {
@@ -131,6 +142,20 @@ describe('cluster restore --replace with the backup of another ensemble', () => 
         stderr: expect.stringContaining('--cluster staging') as string,
       });
     }
+  });
+
+  it.each(['ZKD_CLUSTER=zk ', `ZKD_CONNECT=${ZK} `, ''])('needs it for a folder, too, with "%s"', async (variable) => {
+    const { contact } = await createTargetWorld();
+    const result = await contact(`${variable}cluster restore --from-dir data --replace`);
+    expect(result).toMatchObject({ exitCode: 2, mutations: [] });
+  });
+
+  it('takes it from the variables inside cluster run', async () => {
+    const world = await createWorld();
+    await world.up({ name: 'job', owner: '{}', explicitSettings: { size: 1, clientPort: 2381 } });
+    const line = 'ZKD_CLUSTER=job ZKD_CONNECT=127.0.0.1:2381 cluster restore zk.tar.gz --replace --dry-run';
+    const { stdout, stderr } = await world.contact(line);
+    expect(stdout, stderr).toContain('job: would be restored');
   });
 
   it.each(['staging', '--cluster staging'])('takes it from "%s"', async (name) => {

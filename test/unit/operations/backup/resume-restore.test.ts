@@ -103,7 +103,7 @@ describe('a target that only a variable names', () => {
     const before = await world.inventory();
     const questions: string[] = [];
     const confirm = async (question: string): Promise<boolean> => questions.push(question) === 0;
-    const restoring = world.restore({ file, name: 'prod', isNameFromVariable: true, replace: true }, { confirm });
+    const restoring = world.restore({ file, name: 'prod', isNameImplied: true, replace: true }, { confirm });
     expect(await failureOf(restoring)).toMatchObject({ code: 'refused' });
     expect(questions).toEqual([expect.stringContaining('that of ensemble "zk". Replace the data of "prod"?')]);
     expect(await world.inventory()).toEqual(before);
@@ -114,14 +114,14 @@ describe('a target that only a variable names', () => {
     await world.restore({ file, name: 'prod' });
     const before = await world.inventory();
     const from = { file: '-', stdin: createReadStream(file) };
-    const request = { from, name: 'prod', isNameFromVariable: true, replace: true, yes: true };
+    const request = { from, name: 'prod', isNameImplied: true, replace: true, yes: true };
     expect(await failureOf(world.restore(request, { confirm: async () => true }))).toMatchObject({ code: 'usage' });
     expect(await world.inventory()).toEqual(before);
   });
 
   it('is replaced with its own backup without a terminal', async () => {
     const world = await createBackupWorld();
-    const request = { file, name: 'zk', isNameFromVariable: true, replace: true, acceptDataLoss: true };
+    const request = { file, name: 'zk', isNameImplied: true, replace: true, acceptDataLoss: true };
     expect(await world.restore(request)).toMatchObject({ changed: true });
   });
 });
