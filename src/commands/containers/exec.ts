@@ -22,7 +22,7 @@ export default class ContainersExec extends RegistryCommand<ContainerExecResult>
   static override summary = 'Run a command in one container of a service.';
   static override usage = 'containers exec SERVICE -- COMMAND...';
   static override description = `Chooses a running container on this engine, if possible a healthy one, and names it on stderr. Forwards signals to the command, and exits with its exit code.
-While ZooKeeper is down, a service means only the containers that "zkd containers run" has created for it, and a container without the labels of a service needs its id.`;
+While ZooKeeper is down, a service means only the containers that "zkd containers run" has created for it, and any other container needs its id.`;
   static override examples = [
     { description: 'Open a shell in a replica', command: '<%= config.bin %> containers exec web -- sh' },
     {

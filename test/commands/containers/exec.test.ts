@@ -116,10 +116,11 @@ describe('while ZooKeeper is down, a name that may be a service', () => {
   beforeEach(async () => {
     await world.start('db', {});
     await world.start('api', { 'zkd.service': 'api' });
+    await world.start('cache', { 'zkd.service': 'redis' });
     world.znodes.unreachable = 'No server responds';
   });
 
-  it.each(['db', 'api'])('does not select the container %s, whose labels prove nothing', async (name) => {
+  it.each(['db', 'api', 'cache'])('does not select the container %s, whose labels prove nothing', async (name) => {
     const { exitCode, stderr } = await world.run(`containers:exec ${name} -- true`);
     expect({ exitCode, started }).toEqual({ exitCode: 6, started: [] });
     const [, id] = /use its id: (\w+)/.exec(stderr) ?? [];
@@ -132,8 +133,7 @@ describe('while ZooKeeper is down, a name that may be a service', () => {
     expect([exitCode, stderr]).toEqual([0, expect.stringContaining('unknown whether a service has that name')]);
   });
 
-  it('selects an instance of a service by its own name', async () => {
-    await world.start('shop-api-1', { 'zkd.service': 'api' });
-    expect(await world.run('containers:exec shop-api-1 -- true')).toMatchObject({ exitCode: 42 });
+  it('selects a container that was created for this ZooKeeper', async () => {
+    expect(await world.run('containers:exec web-2 -- true')).toMatchObject({ exitCode: 42 });
   });
 });

@@ -6,19 +6,15 @@ import { findSimilarWords } from '../../../runtime/text/similar-words.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { inspectAll } from '../../../servers/access/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import {
-  belongsElsewhere,
-  describeOtherOwner,
-  withNeighbours,
-  type SelectedRegistry,
-} from '../records/container-owner.js';
+import { belongsElsewhere, describeOtherOwner, withNeighbours } from '../records/container-owner.js';
 import type { EngineView, Registration } from '../records/join-containers.js';
 import { labelledService } from '../records/labels.js';
 import { listRegistrations } from '../records/list-registrations.js';
+import { RUN_LABEL } from '../records/ownership.js';
 import { findCandidates, isCreatedFor, listInstances, UNKNOWN_OWNER, type LocalEngine } from './candidates.js';
 
 export const MIN_ID_LENGTH = 12;
-const UNCHECKED_OWNER = 'its labels do not name this ZooKeeper, which is unavailable. Select it by its own name';
+const UNCHECKED_OWNER = 'its labels do not name this ZooKeeper, which is unavailable. Select it by its id';
 
 export interface ReplicaQuery {
   readonly root: string;
@@ -84,14 +80,19 @@ export async function findLabelledReplicas(
   const undecided = others.filter((container) => !belongsElsewhere(container, selected));
   const replicas = orNamedContainer({ service, containers, skipped, denied: [] }, undecided, local);
   const [named] = replicas.service === null ? replicas.containers : [];
-  return named && !isProvenChoice(named, service, identity) ? { ...replicas, unproven: named } : replicas;
+  // An id cannot be the name of a service.
+  if (named?.name !== service || (await isOwnInstance(named, root, local))) return replicas;
+  return { ...replicas, unproven: named };
 }
 
-/** Whether `name` clearly means this container: it is its id, or the name of an instance of another service. */
-function isProvenChoice(container: ContainerSummary, name: string, selected: SelectedRegistry): boolean {
-  if (container.name !== name) return true;
-  const service = labelledService(container.labels);
-  return service !== undefined && service !== name && !belongsElsewhere(container, selected);
+/** Whether the labels show that a container is an instance of a service of the selected ZooKeeper. */
+async function isOwnInstance(container: ContainerSummary, root: string, local: LocalEngine): Promise<boolean> {
+  const { engine, identity } = local;
+  // Without any ZooKeeper, the containers of `containers run` are all that is left of its services.
+  if (!identity) return RUN_LABEL in container.labels;
+  const inspected = await inspectAll(engine, [container]);
+  const selected = await withNeighbours(identity, engine, inspected);
+  return inspected.some((details) => isCreatedFor(details, selected, root));
 }
 
 function describeRemoteInstances(registrations: readonly Registration[], view: EngineView): SkippedReplica[] {
@@ -142,11 +143,10 @@ export function noReplicasError({ service, skipped, denied }: Replicas, { contai
   const listing = advice`To list the services: ${cmd`zkd containers ls`}`;
   if (skipped.length > 0) {
     const local = containers.find((other) => skipped.some(({ container }) => container === other.name));
-    const selector = local?.name === name ? local.id.slice(0, MIN_ID_LENGTH) : local?.name;
-    const byName = local ? [`To select one of them anyway, use its name or id, such as "${selector}"`] : [];
+    const byId = local ? [`To select ${local.name} anyway, use its id: ${local.id.slice(0, MIN_ID_LENGTH)}`] : [];
     return new ZkdError('not-found', `All instances of service "${name}" were skipped`, {
       details: { service: name },
-      suggestions: [...byName, cmd`zkd containers ls ${name}`],
+      suggestions: [...byId, cmd`zkd containers ls ${name}`],
     });
   }
   const services = new Set(containers.flatMap(({ labels }) => labelledService(labels) ?? []));

@@ -14,7 +14,7 @@ async function createTwoOwners() {
   const world = await createReplicaWorld(1);
   const folder = await mkdtemp(join(tmpdir(), 'zkd-remotes-'));
   onTestFinished(() => rm(folder, { recursive: true }));
-  const run = (line: string) => world.run(line, { env: { XDG_CONFIG_HOME: folder } });
+  const run = (line: string, env = {}) => world.run(line, { env: { XDG_CONFIG_HOME: folder, ...env } });
   await world.keepRegistered();
   await world.succeed('cluster:up other --size 1 --client-port 2281');
   // This container sorts before web-1.
@@ -46,4 +46,15 @@ it.each(DIRECT)('with %s, exec finds the service while the ensemble is stopped',
   znodes.unreachable = 'No server responds';
   await run(`containers:exec web ${target} -- true`);
   expect(started).toEqual(['web-1']);
+});
+
+it.each([
+  ['other', 2],
+  ['gone', 3],
+])("exec runs nothing at a stopped ensemble's address if ZKD_CLUSTER is %s", async (cluster, exitCode) => {
+  const world = await createTwoOwners();
+  await world.succeed('cluster:stop zk');
+  world.znodes.unreachable = 'No server responds';
+  const result = await world.run('containers:exec web -- true', { ZKD_CONNECT: ADDRESS, ZKD_CLUSTER: cluster });
+  expect([result.exitCode, world.started]).toEqual([exitCode, []]);
 });

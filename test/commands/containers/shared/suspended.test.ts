@@ -41,7 +41,7 @@ function zkd(
   options: Options = {},
 ): Promise<RunResult> {
   const [topic, verb, ...argv] = line.split(' ');
-  const env = { ZKD_CONNECT: CONNECT, ZKD_NETWORK: 'app' };
+  const env = { ZKD_CONNECT: CONNECT, ZKD_CONTAINERS_NETWORK: 'app', ZKD_LB_NETWORK: 'app' };
   return runCommand(`${topic}:${verb}`, argv, { ...createWorld(), engine, znodes: world.znodes }, { env, ...options });
 }
 
