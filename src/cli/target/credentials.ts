@@ -1,4 +1,5 @@
 /** Reads the credentials and the TLS files of a target. They are read for each connection, because they may change. */
+import { stat } from 'node:fs/promises';
 import {
   loadTlsFiles,
   parseCredentials,
@@ -9,6 +10,7 @@ import {
 } from '../../servers/connection/index.js';
 import { ZkdError } from '../../errors.js';
 import type { AccessSettings } from '../../servers/remotes/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { decodeLines } from '../../runtime/text/decode-text.js';
 import { kerberosCredential, type TlsOptions } from '../../zookeeper/index.js';
@@ -75,12 +77,21 @@ export async function loadCredentials(source: CredentialSource, context: ReadCon
   );
 }
 
+/** A pipe can be read only once, but a command may open several connections. */
+const pipedCredentials = new WeakMap<CredentialSource, Promise<Credentials>>();
+
 async function readSource(
-  { file, variable, usesTicket }: CredentialSource,
+  source: CredentialSource,
   config: ClientConfig | undefined,
   { env, warn }: ReadContext,
 ): Promise<Credentials> {
-  if (file !== undefined) return readCredentials(file, { config, warn });
+  const { file, variable, usesTicket } = source;
+  if (file !== undefined) {
+    const stats = await stat(file).catch(ignoreError('A missing file is reported when it is read'));
+    const credentials = pipedCredentials.get(source) ?? readCredentials(file, { config, warn });
+    if (stats && !stats.isFile()) pipedCredentials.set(source, credentials);
+    return credentials;
+  }
   if (usesTicket) return [kerberosCredential({})];
   return variable === undefined ? [] : parseCredentials(env[variable] ?? '', variable);
 }

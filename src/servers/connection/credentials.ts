@@ -71,7 +71,9 @@ export async function readCredentials(path: string, options: LoginFileOptions): 
   // /dev/null is the way to turn off the credentials of a remote or a variable.
   if (credentials.length === 0 && path !== '/dev/null') {
     throw new ZkdError('usage', `The credentials file ${JSON.stringify(path)} is empty or has only comments`, {
-      suggestions: ['To connect without credentials, pass /dev/null as the file'],
+      suggestions: [
+        'To connect without credentials, omit the file. /dev/null turns off those of a remote or a variable',
+      ],
     });
   }
   return credentials;

@@ -2,7 +2,9 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { execa } from 'execa';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { loadCredentials } from '../../../../src/cli/target/credentials.js';
 import { ZkdError } from '../../../../src/errors.js';
 import { SASL_PROBLEMS } from '../../../../src/zookeeper/sasl-problems.js';
 import { FakeZooKeeper } from '../../../fakes/fake-session.js';
@@ -207,6 +209,15 @@ describe('credentials', () => {
       expect({ exitCode, sessions }).toEqual({ exitCode: 2, sessions: [] });
       expect(stderr).not.toContain('hunter2');
     }
+  });
+
+  it('are read only once from a pipe, although the command opens several connections', async () => {
+    const pipe = join(folder, 'pipe');
+    await execa('mkfifo', [pipe]);
+    const source = { file: pipe };
+    const read = () => loadCredentials(source, { env: {}, warn: () => undefined });
+    const [first] = await Promise.all([read(), writeFile(pipe, 'digest:ann:secret\n')]);
+    expect([first, await read()]).toMatchObject([[{ credential: 'ann:secret' }], [{ credential: 'ann:secret' }]]);
   });
 
   it('are rejected if their file is empty, unless it is /dev/null', async () => {
