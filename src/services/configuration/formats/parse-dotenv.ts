@@ -16,6 +16,8 @@ const ESCAPES: Readonly<Record<string, string>> = {
   v: '\v',
   $: '$$',
   '"': '"',
+  // Compose keeps this backslash, but a shell needs it, so the files that zkd writes have it.
+  '`': '`',
   '\\': '\\',
 };
 const OCTAL_BYTE = /^[0-3][0-7]{2}$/;

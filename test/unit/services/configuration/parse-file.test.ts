@@ -24,7 +24,7 @@ it.each<[string, string | Buffer, Record<string, string>]>([
   ['a.properties', 'a:\n  # c\nb: 1', { 's/a': '', 's/b': '1' }],
   ['.env', 'A="\nb:\n  c: 1"', { 's/A': '\nb:\n  c: 1' }],
   ['.env', 'A=1\t# c', { 's/A': '1\t# c' }],
-  ['.env', 'A="\\a\\b\\f\\v\\0123\\012\\`"', { 's/A': '\x07\b\f\vS\\12\\`' }],
+  ['.env', 'A="\\a\\b\\f\\v\\0123\\012\\`"', { 's/A': '\x07\b\f\vS\\12`' }],
   ['.env', "A='1\\'\n2'", { 's/A': "1'\n2" }],
   ['.env', 'export A=1 # c\r\nB = a#b \nC=\nD= # c', { 's/A': '1', 's/B': 'a#b', 's/C': '', 's/D': '# c' }],
   ['x/.env.live', `A='$b\\n' # c\nB="1\n\\"2\\"\\n\\$c"\nC=5$$`, { 's/A': '$b\\n', 's/B': '1\n"2"\n$c', 's/C': '5$' }],
