@@ -35,8 +35,20 @@ export function renderSuggestion(suggestion: Suggestion, target: CommandTarget):
   if (typeof suggestion === 'string') return [suggestion];
   const hasTwoSides = sidesOf(withImplied(target)).length > 1;
   if (hasTwoSides && suggestion.commands.some(changesOneSide)) return [];
-  const sides = [0, 1].map((side) => suggestion.mapCommands((command) => addTarget(command, target, side)));
+  const kept = keepDryRun(suggestion, target);
+  const sides = [0, 1].map((side) => kept.mapCommands((command) => addTarget(command, target, side)));
   return [...new Set(sides.flatMap(startWithDryRun).map(String))];
+}
+
+/** A suggestion that repeats a failed dry run must change nothing when it is pasted, also in its other commands. */
+function keepDryRun(suggestion: Advice, { dryRunOf }: CommandTarget): Advice {
+  const isRepeated = (words: CommandLine): boolean => splitCommand(words)?.nameWords.join(' ') === dryRunOf;
+  if (dryRunOf === undefined || !suggestion.commands.some(isRepeated)) return suggestion;
+  return suggestion.mapCommands((words) => {
+    const command = splitCommand(words);
+    const needsFlag = command && isChanging(command) && !isRepeated(words) && !command.args.includes('--dry-run');
+    return needsFlag ? ['zkd', ...command.nameWords, ...command.args, '--dry-run', ...command.child] : words;
+  });
 }
 
 /** A command that accepts a loss of data does not prompt. A sentence has only its dry run, and a list has both. */
