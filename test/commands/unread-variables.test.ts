@@ -51,6 +51,7 @@ describe('an unread variable', () => {
     const { stdout } = await run('znode:rm', '/app --json', { env: { ZKD_RECURSIVE: 'secret', ZKD_YES: '0' } });
     expect(JSON.parse(stdout)).toMatchObject({ error: { code: 'usage' } });
     expect(stdout).toContain('unset ZKD_RECURSIVE ZKD_YES');
+    expect(stdout).not.toContain('pass --yes');
     expect(stdout).not.toContain('secret');
   });
 

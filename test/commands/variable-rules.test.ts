@@ -15,7 +15,7 @@ type Use = (typeof uses)[number];
 const CONFIRMING_FLAGS = ['accept-data-loss', 'force', 'rebuild', 'replace', 'replace-host', 'yes'];
 const SELECTING_FLAGS = [
   'app container dir explicit export filter forget from-cluster from-container from-dir from-member from-volume',
-  'member out path pid-file scenario sequential target version',
+  'member out path pid-file scenario sequential target template version',
 ].flatMap((line) => line.split(' '));
 const WIDENING_FLAGS = [
   'create delete ephemerals exec keep parents prune recursive signal volumes watch write',
@@ -33,8 +33,8 @@ const OF_SEVERAL_TOPICS = [
   'DRY_RUN OUTPUT OWN_EXIT_BASE QUIET RESULT',
   // Limits, and how a lock is held
   'GRACE NO_WAIT ON_SUSPEND SESSION_TIMEOUT TIMEOUT',
-  // The network on which the ensemble and the services meet, and where their images come from
-  'NETWORK PULL',
+  // Where images come from
+  'PULL',
 ].flatMap((line) => line.split(' ').map((name) => `ZKD_${name}`));
 
 /** Returns the variables whose uses differ in a property. */

@@ -48,7 +48,7 @@ describe('a setting', () => {
       ZKD_IMAGE: 'other:1',
       ZKD_CLIENT_PORT: '12181',
       ZKD_BIND: '0.0.0.0',
-      ZKD_NETWORK: 'shared',
+      ZKD_CLUSTER_NETWORK: 'shared',
       ZKD_HEAP: '128m',
       ZKD_CLUSTER_MEMORY: '400m',
       ZKD_CLUSTER_CPUS: '0.5',

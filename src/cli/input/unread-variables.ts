@@ -3,6 +3,7 @@
  * The user expects such a variable to set the flag, so the command would do something else.
  */
 import { ZkdError } from '../../errors.js';
+import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import type { Invocation } from './invocation.js';
 
 /** These commands also have to work in an environment that the user has yet to correct. */
@@ -29,7 +30,7 @@ export async function rejectUnreadVariables(
   // An ordinary run has no suspects, and should not pay for the list.
   const { isKnownVariable } = await import('./known-variables.js');
   const unread = suspects.filter(({ name }) => !isKnownVariable(name));
-  if (unread.length > 0) throw unreadVariablesError(unread, invocation);
+  if (unread.length > 0) throw unreadVariablesError(unread, invocation, env);
 }
 
 function findNamedVariables({ flags, topic }: Invocation, env: NodeJS.ProcessEnv): NamedVariable[] {
@@ -46,17 +47,25 @@ function findNamedVariables({ flags, topic }: Invocation, env: NodeJS.ProcessEnv
 
 const toVariableName = (words: string): string => `ZKD_${words.toUpperCase().replaceAll('-', '_')}`;
 
-function unreadVariablesError(unread: readonly NamedVariable[], { flags }: Invocation): ZkdError {
+function unreadVariablesError(
+  unread: readonly NamedVariable[],
+  { flags }: Invocation,
+  env: NodeJS.ProcessEnv,
+): ZkdError {
   const names = unread.map(({ name }) => name);
   const suggestFlag = ({ name, flag, spelling }: NamedVariable): string => {
     const variable = spelling === flag ? flags[flag]?.env : undefined;
     return `In place of ${name}, pass --${spelling}${variable === undefined ? '' : `, or set ${variable}`}`;
   };
+  // The flag would do the opposite of such a value.
+  const isTurnedOff = ({ name, flag }: NamedVariable): boolean =>
+    flags[flag]?.type !== 'option' && parseBoolean(env[name] ?? '') === false;
+  const replaceable = unread.filter((variable) => !isTurnedOff(variable));
   const message =
     names.length === 1
       ? `${names.join()} is set, but zkd does not read this variable`
       : `${names.join(', ')} are set, but zkd does not read these variables`;
   return new ZkdError('usage', message, {
-    suggestions: [...unread.map(suggestFlag), `If you do not need that, run: unset ${names.join(' ')}`],
+    suggestions: [...replaceable.map(suggestFlag), `If you do not need that, run: unset ${names.join(' ')}`],
   });
 }

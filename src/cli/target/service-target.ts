@@ -1,11 +1,24 @@
-/** Lets `containers rm` find services with the flags and variables that `containers run` had. */
-import { listClusterNames } from '../../cluster/index.js';
+/** The targets of `containers run`, and of `containers rm`, which finds services with the same flags and variables. */
+import { listClusterNames, readInternalAccess } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { listCreationTargets } from '../../services/deployment/index.js';
 import { sharesServer, type ConnectTarget } from '../../zookeeper/index.js';
 import { TARGET_FLAGS } from '../flags/target/names.js';
 import { parseRoute } from './route.js';
+import { asEnsemble, equivalentEnsembleOf, type Target } from './target.js';
 import type { Targets } from './targets.js';
+
+/** Returns the ensemble of both variables if `network` is its own, where the host's addresses would not work. */
+export async function preferEnsembleOnNetwork(
+  target: Target,
+  network: string | undefined,
+  engine: Engine,
+): Promise<Target> {
+  const cluster = equivalentEnsembleOf(target);
+  if (target.kind === 'ensemble' || cluster === undefined || network === undefined) return target;
+  const access = await readInternalAccess(engine, cluster);
+  return access.network === network ? asEnsemble(target, cluster) : target;
+}
 
 /** Departs from the usual precedence if that cannot find the services. Call this before the target is resolved. */
 export async function selectForRemoval(services: readonly string[], targets: Targets): Promise<void> {

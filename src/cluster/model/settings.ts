@@ -134,7 +134,7 @@ const ROWS = {
   /** An existing network to join; null to create a separate one. */
   network: row<string | null>({
     flag: 'network',
-    variable: 'ZKD_NETWORK',
+    variable: 'ZKD_CLUSTER_NETWORK',
     ...NETWORK,
     default: null,
     help: {

@@ -61,7 +61,7 @@ export default class ContainersRegister extends SessionCommand<RegisterResult> {
     ...advanced({
       ...instanceIdFlag,
       network: string({
-        env: 'ZKD_NETWORK',
+        env: 'ZKD_CONTAINERS_NETWORK',
         helpValue: 'NAME',
         summary: "Network whose address is registered. [default: the container's only one]",
       }),

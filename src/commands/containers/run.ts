@@ -18,6 +18,7 @@ import { timeoutFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { preferEnsembleOnNetwork } from '../../cli/target/service-target.js';
 import type { Engine } from '../../engine/index.js';
 import { isInterruption, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -122,7 +123,7 @@ Running the command again creates missing containers, and starts or reconnects e
     }),
     ...containerFlags,
     network: custom({
-      env: 'ZKD_NETWORK',
+      env: 'ZKD_CONTAINERS_NETWORK',
       helpValue: 'NAME',
       parse: async (input) => SETTINGS.network.parse(input) ?? undefined,
       summary: "Network to join; required with --connect. [default: the ensemble's]",
@@ -239,7 +240,7 @@ Running the command again creates missing containers, and starts or reconnects e
 
   async #findZooKeeper(engine: Engine, flags: TargetFlags): Promise<ContainerTarget> {
     const explicitNetwork = flags.network === undefined ? undefined : await fullNetworkName(engine, flags.network);
-    const target = await this.targets.first();
+    const target = await preferEnsembleOnNetwork(await this.targets.first(), explicitNetwork, engine);
     if (target.kind !== 'ensemble') {
       const connect = formatConnectString(target.connect);
       if (explicitNetwork === undefined) {

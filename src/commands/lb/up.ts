@@ -84,7 +84,7 @@ Run the command again to change a setting; those that you omit keep their values
     })(),
     ...balancerFlags,
     network: custom({
-      env: 'ZKD_NETWORK',
+      env: 'ZKD_LB_NETWORK',
       helpValue: 'NAME',
       parse: async (input) => parseNetwork(input),
       summary: "Network of the servers. [default when created: the ensemble's]",

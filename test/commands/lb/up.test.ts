@@ -302,7 +302,7 @@ describe('lb up', () => {
     });
 
     it('a connection string without a network', async () => {
-      const { exitCode, stderr } = await world.run('up', ['web'], { env: { ZKD_NETWORK: '' } });
+      const { exitCode, stderr } = await world.run('up', ['web'], { env: { ZKD_LB_NETWORK: '' } });
       expect([exitCode, stderr]).toEqual([2, expect.stringContaining('--network') as string]);
     });
 

@@ -31,7 +31,7 @@ export async function createBalancerWorld({ image = HAPROXY_IMAGE, labels = {} }
   const world = { engine, zooKeeper: createWorld().zooKeeper, znodes };
   const env = (options: RunOptions): RunOptions => ({
     ...options,
-    env: { ZKD_CONNECT: CONNECT, ZKD_NETWORK: 'app', ...options.env },
+    env: { ZKD_CONNECT: CONNECT, ZKD_LB_NETWORK: 'app', ...options.env },
   });
   const container = (name = 'zkd-lb-web'): FakeContainer => engine.container(name);
   return {

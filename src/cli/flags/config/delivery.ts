@@ -42,7 +42,6 @@ export const deliveryFlags = {
     summary: 'File to write in each instance of --service.',
   })(),
   template: string({
-    env: 'ZKD_TEMPLATE',
     helpValue: 'FILE',
     summary: 'Template as for "zkd config render", or - for stdin.',
     exclusive: ['format'],

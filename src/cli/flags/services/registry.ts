@@ -80,7 +80,7 @@ export const addressFlags = {
 /** The flag of commands that decide the address of every container on an engine. */
 export const preferredNetworkFlag = {
   network: string({
-    env: 'ZKD_NETWORK',
+    env: 'ZKD_CONTAINERS_NETWORK',
     helpValue: 'NAME',
     summary: 'Network to use for a container that is on several and has no label zkd.network.',
   }),

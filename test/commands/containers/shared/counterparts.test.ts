@@ -39,6 +39,21 @@ it.each([STAGING, 'other'])(
   },
 );
 
+it("after cluster env, a container on the ensemble's network gets the addresses on that network", async () => {
+  const { contact, engine } = await createTargetWorld();
+  await contact(`ZKD_CLUSTER=staging ZKD_CONNECT=${STAGING} ${RUN} --network zkd-staging`);
+  const container = await engine.findContainer('web-1');
+  expect(container?.env['ZOOKEEPER_CONNECT']).toBe('zkd-staging-1:2281');
+});
+
+it('the advice of a failed dry run of containers rm has only dry runs', async () => {
+  const { contact } = await createTargetWorld();
+  await contact(`${RUN} --cluster zk`);
+  const openError = new ZkdError('zookeeper-unavailable', 'The servers are down');
+  const { stderr } = await contact('containers rm web --cluster zk --dry-run', { openError });
+  expect(stderr).toMatch(/zkd cluster down zk --volumes --force --dry-run && zkd containers rm .* --dry-run/);
+});
+
 it.each(['--cluster prod', '--kube prod/zk'])('the agent of %s can be stopped after that is gone', async (target) => {
   const { run, prepare, folder } = await createTargetWorld();
   const agents = new FakeAgentProcesses();

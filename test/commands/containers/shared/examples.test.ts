@@ -80,7 +80,7 @@ it.each(examples)('containers %s: %s', async (id, text) => {
   };
   const { exitCode, stdout, stderr } = await world.run(id, argv, {
     onOutput,
-    ...(id === 'run' && { env: { ZKD_NETWORK: 'app' } }),
+    ...(id === 'run' && { env: { ZKD_CONTAINERS_NETWORK: 'app' } }),
   });
   const said =
     id === 'run'
