@@ -4,19 +4,22 @@ import type { Engine } from '../../engine/index.js';
 import { listCreationTargets } from '../../services/deployment/index.js';
 import { sharesServer, type ConnectTarget } from '../../zookeeper/index.js';
 import { TARGET_FLAGS } from '../flags/target/names.js';
+import { findNamedEnsemble } from './find-ensemble.js';
+import type { TargetContext } from './resolve-target.js';
 import { parseRoute } from './route.js';
-import { asEnsemble, equivalentEnsembleOf, type Target } from './target.js';
+import { asEnsemble, type Target } from './target.js';
 import type { Targets } from './targets.js';
 
 /** Returns the ensemble of both variables if `network` is its own, where the host's addresses would not work. */
 export async function preferEnsembleOnNetwork(
   target: Target,
   network: string | undefined,
-  engine: Engine,
+  context: TargetContext,
 ): Promise<Target> {
-  const cluster = equivalentEnsembleOf(target);
-  if (target.kind === 'ensemble' || cluster === undefined || network === undefined) return target;
-  const access = await readInternalAccess(engine, cluster);
+  if (target.kind === 'ensemble' || network === undefined) return target;
+  const cluster = await findNamedEnsemble(target, context);
+  if (cluster === undefined) return target;
+  const access = await readInternalAccess(await context.engine(), cluster);
   return access.network === network ? asEnsemble(target, cluster) : target;
 }
 
@@ -25,7 +28,10 @@ export async function selectForRemoval(services: readonly string[], targets: Tar
   const { side, access, remote, cluster, connect, isExplicit } = targets.selection;
   if (remote || TARGET_FLAGS.some(isExplicit) || parseRoute(access, side)) return;
   if (cluster !== undefined && connect) {
-    if (await needsName(services, cluster, connect, targets)) await targets.selectNamedEnsemble(cluster, connect);
+    if (!(await needsName(services, cluster, connect, targets))) return;
+    // Another ensemble may have taken the ports of a removed one.
+    if (await isLeftOver(services, cluster, await targets.context.engine())) targets.selectEnsemble(cluster);
+    else await targets.selectNamedEnsemble(cluster, connect);
   } else if (cluster === undefined && !connect) {
     const owner = await findFormerDefault(services, await targets.context.engine());
     if (owner !== undefined) targets.selectEnsemble(owner);
@@ -48,6 +54,12 @@ async function needsName(
   if (created.some((target) => target.cluster === cluster)) return chroot === null;
   // A repeated clean-up has nothing to remove, and must not fail on the addresses of the removed ensemble.
   return byAddress.length === 0 && !(await listClusterNames(engine)).includes(cluster);
+}
+
+/** Returns whether containers of the services were created for an ensemble that no longer exists. */
+async function isLeftOver(services: readonly string[], cluster: string, engine: Engine): Promise<boolean> {
+  if ((await listClusterNames(engine)).includes(cluster)) return false;
+  return (await listCreationTargets(services, engine)).some((target) => target.cluster === cluster);
 }
 
 /** Returns the ensemble for which all containers of the services were created, if the engine has no ensemble left. */

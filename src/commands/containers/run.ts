@@ -240,7 +240,7 @@ Running the command again creates missing containers, and starts or reconnects e
 
   async #findZooKeeper(engine: Engine, flags: TargetFlags): Promise<ContainerTarget> {
     const explicitNetwork = flags.network === undefined ? undefined : await fullNetworkName(engine, flags.network);
-    const target = await preferEnsembleOnNetwork(await this.targets.first(), explicitNetwork, engine);
+    const target = await preferEnsembleOnNetwork(await this.targets.first(), explicitNetwork, this.targets.context);
     if (target.kind !== 'ensemble') {
       const connect = formatConnectString(target.connect);
       if (explicitNetwork === undefined) {

@@ -97,7 +97,9 @@ async function prepareRestore(request: RestoreRequest, context: UpContext, defer
   const sourceFile = isOwn ? (earlier?.source ?? resolve(request.folder, `${name}-restoring-${id}.tar.gz`)) : undefined;
   if (sourceFile !== undefined && !dryRun) defer(() => removeUnusedSource(engine, name, sourceFile));
   const args = argumentsOf({ ...request, name });
-  const writePlan = { ...plan, id, args, sourceFile, source: opened.source, owner: opened.ensemble?.cluster };
+  // The name in a backup of external servers is only a proposal for a copy.
+  const owner = opened.backup?.external ? undefined : opened.ensemble?.cluster;
+  const writePlan = { ...plan, id, args, sourceFile, source: opened.source, owner };
   return { request: namedRequest, plan: writePlan, target, earlier };
 }
 

@@ -39,11 +39,28 @@ it.each([STAGING, 'other'])(
   },
 );
 
-it("after cluster env, a container on the ensemble's network gets the addresses on that network", async () => {
-  const { contact, engine } = await createTargetWorld();
-  await contact(`ZKD_CLUSTER=staging ZKD_CONNECT=${STAGING} ${RUN} --network zkd-staging`);
-  const container = await engine.findContainer('web-1');
-  expect(container?.env['ZOOKEEPER_CONNECT']).toBe('zkd-staging-1:2281');
+it.each(['status', 'stop'])(
+  "after cluster env and cluster %s, a container on the ensemble's network gets the addresses on that network",
+  async (command) => {
+    const { contact, engine } = await createTargetWorld();
+    await contact(`cluster ${command} staging`);
+    await contact(`ZKD_CLUSTER=staging ZKD_CONNECT=${STAGING} ${RUN} --network zkd-staging`);
+    const container = await engine.findContainer('web-1');
+    expect(container?.env['ZOOKEEPER_CONNECT']).toBe('zkd-staging-1:2281');
+  },
+);
+
+it('containers rm cleans up after a removed ensemble whose port another one has taken', async () => {
+  const world = await createTargetWorld();
+  const variables = `ZKD_CLUSTER=staging ZKD_CONNECT=${STAGING}`;
+  await world.contact(`${variables} ${RUN}`);
+  await world.contact('cluster down staging --volumes --force');
+  await world.up({ name: 'next', explicitSettings: { size: 1, clientPort: 2281 } });
+  await world.contact(`${RUN} --name bystander --cluster next`);
+  const openError = new ZkdError('zookeeper-unavailable', 'The servers are gone');
+  expect(await world.contact(`${variables} containers rm web --force`, { openError })).toMatchObject({ exitCode: 0 });
+  const remaining = await world.engine.listContainers({ 'zkd.service': true });
+  expect(remaining.map(({ name }) => name)).toEqual([expect.stringContaining('bystander')]);
 });
 
 it('the advice of a failed dry run of containers rm has only dry runs', async () => {
