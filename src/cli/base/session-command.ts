@@ -57,6 +57,11 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
     return this.input as unknown as SessionFlagValues;
   }
 
+  /** Whether a change that needs a confirmation gets no prompt. A dry run counts only with `--yes`. */
+  protected get skipsPrompt(): boolean {
+    return this.input['yes'] === true || (!this.isDryRun && !this.output.terminal.interactive);
+  }
+
   /** Works like {@link allowMissing} in a session. A chroot is a part of the target, so it must exist. */
   protected async allowMissingIn<T>(
     connected: ConnectedSession,

@@ -79,6 +79,11 @@ export class Invocation {
     return this.#tokens.filter(({ flag, input }) => flag === undefined && !/^-\D/.test(input)).length;
   }
 
+  /** The arguments before `--`, as they were written. */
+  get rawArguments(): string[] {
+    return this.#tokens.filter(({ flag, input }) => flag === undefined && input !== '--json').map(({ input }) => input);
+  }
+
   /** Returns whether the line has an unknown flag, or more arguments than the command takes. */
   hasUnknownWords(maxArguments: number): boolean {
     // oclif adds --json to the command's flags later.

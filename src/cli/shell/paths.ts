@@ -31,7 +31,7 @@ export const resolveNodePath = (currentPath: string, input: string): string =>
 
 /**
  * Throws `usage` if a command would change a whole tree without a question, through a path that may name the wrong
- * znode. For example, `/tables/$name` with an empty variable must not become `/tables`.
+ * znode. The command itself rejects a trailing slash.
  */
 export function checkUnaskedPath(word: Word, { isExplicit }: Invocation): void {
   if (!isExplicit('recursive') || !isExplicit('yes')) return;
@@ -43,8 +43,6 @@ export function checkUnaskedPath(word: Word, { isExplicit }: Invocation): void {
     });
   };
   if (hasUnquotedBackslash(word)) reject('has an unquoted backslash', 'Write the exact path in single quotes');
-  if (text !== '/' && text.endsWith('/'))
-    reject('ends with "/"', 'Check whether a variable is empty. If the path is complete, remove the last slash');
   const dots = text.split('/').find((name) => name === '.' || name === '..');
   if (dots !== undefined) reject(`contains "${dots}"`, 'Use the absolute path of the znode');
 }

@@ -2,7 +2,7 @@ import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/znode/write-tree.js';
 import { otherSideFlags } from '../../cli/flags/target/session.js';
-import { znodePath } from '../../cli/flags/znode/znode.js';
+import { rejectTrailingSlash, znodePath } from '../../cli/flags/znode/znode.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
 import { listWarnings } from '../../cli/render/risks.js';
 import { ZkdError } from '../../errors.js';
@@ -40,6 +40,7 @@ The copy is not atomic. If the command is interrupted, run it again.`;
     const { args, flags } = await this.parse(ZnodeCp);
     const { from, to } = args;
     const writeOptions = writeTreeOptions(flags);
+    if (flags.mode !== 'create') rejectTrailingSlash(...this.invocation.rawArguments);
     const onOpenParent = (path: string): void =>
       this.output.printWarning(
         `The parent "${path}" is protected in the source, but will be open to everybody in the copy: ` +

@@ -6,7 +6,7 @@ import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { checkDeletionInput, queryFlags, queryOf } from '../../cli/flags/znode/find.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
-import { decodeFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode/znode.js';
+import { decodeFlag, readOnlyFlag, rejectTrailingSlash, rootArgument } from '../../cli/flags/znode/znode.js';
 import { SearchHints } from '../../cli/hints/search.js';
 import { describeKeptMatches, renderMatch, renderPlannedTree, type FindDisplay } from '../../cli/render/find.js';
 import { listWarnings } from '../../cli/render/risks.js';
@@ -106,6 +106,7 @@ export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
     const { args, flags, raw } = await this.parse(ZnodeFind);
     this.isStream = !flags.delete;
     if (flags.delete) checkDeletionInput(flags, raw);
+    if (flags.delete && this.skipsPrompt) rejectTrailingSlash(...this.invocation.rawArguments);
     if (flags.lines && !flags.data) throw new ZkdError('usage', '--lines requires --data');
     const query = queryOf(flags);
     return this.sessions.run((session, signal): Promise<Streamed | DeleteResult> => {

@@ -2,7 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/znode/write-tree.js';
-import { znodePath } from '../../cli/flags/znode/znode.js';
+import { rejectTrailingSlash, znodePath } from '../../cli/flags/znode/znode.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
 import { listWarnings } from '../../cli/render/risks.js';
 import { listPaths } from '../../cli/render/znode.js';
@@ -55,6 +55,7 @@ export default class ZnodeImport extends WriteTreeCommand {
   async run(): Promise<WriteTreeCommandResult> {
     const { args, flags } = await this.parse(ZnodeImport);
     const writeOptions = writeTreeOptions(flags);
+    if (flags.mode !== 'create') rejectTrailingSlash(this.invocation.rawArguments[1]);
     if (args.file !== '-' && (await isFolder(args.file))) return this.#importFolder(args.file, args.path, writeOptions);
     const chunks = await openInput(args.file, this.context.stdin);
     return this.sessions.run(async (session) => {

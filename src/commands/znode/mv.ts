@@ -3,7 +3,7 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { counterFlags } from '../../cli/flags/znode/write-tree.js';
-import { znodePath } from '../../cli/flags/znode/znode.js';
+import { rejectTrailingSlash, znodePath } from '../../cli/flags/znode/znode.js';
 import { counterWarnings } from '../../cli/render/counters.js';
 import { describeAtomicity, describeMoveSteps, describeUnfinishedMove, MOVE_LIMITS } from '../../cli/render/move.js';
 import { listWarnings } from '../../cli/render/risks.js';
@@ -54,6 +54,8 @@ The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks
   async run(): Promise<MvResult> {
     const { args, flags } = await this.parse(ZnodeMv);
     const { from, to } = args;
+    // An atomic move has no prompt.
+    rejectTrailingSlash(...this.invocation.rawArguments);
     const request = { from, to, parents: flags.parents, keepCounters: flags['keep-counters'] };
     return this.sessions
       .run(async (session, signal, connection) => {

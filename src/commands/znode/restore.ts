@@ -16,7 +16,7 @@ import { filesFlags, dataOriginOf, formatOriginFlags } from '../../cli/flags/clu
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { logPointFlag } from '../../cli/flags/cluster/log-point.js';
 import { counterFlags } from '../../cli/flags/znode/write-tree.js';
-import { pathArgument } from '../../cli/flags/znode/znode.js';
+import { pathArgument, rejectTrailingSlash } from '../../cli/flags/znode/znode.js';
 import {
   missingZxidError,
   noDeletionError,
@@ -137,6 +137,7 @@ Ephemeral znodes are not restored. Run the steps that it prints for Kafka, Solr 
     const { args, flags } = await this.parse(ZnodeRestore);
     const { path } = args;
     const { before, prune } = flags;
+    if (!flags['no-recursive'] && this.skipsPrompt) rejectTrailingSlash(...this.invocation.rawArguments);
     const files = dataOriginOf(flags);
     const fileFlags = files ? formatOriginFlags(files) : [];
     checkFlags(flags, { path, fileFlags }, this.isDryRun);

@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
-import { pathArgument, versionFlag } from '../../cli/flags/znode/znode.js';
+import { pathArgument, rejectTrailingSlash, versionFlag } from '../../cli/flags/znode/znode.js';
 import { explainWildcard, findWildcard, hasWildcard } from '../../cli/hints/wildcard.js';
 import { listWarnings } from '../../cli/render/risks.js';
 import { describeRemovalCount } from '../../cli/render/znode.js';
@@ -73,6 +73,7 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
     const { version, recursive, 'dry-run': isDryRun } = flags;
     if (recursive && version !== undefined)
       throw new ZkdError('usage', '--version cannot be used with --recursive: a version applies to a single znode');
+    if (recursive && this.skipsPrompt) rejectTrailingSlash(...this.invocation.rawArguments);
     // The plan checks this too, but the exit code must not depend on a connection or a terminal.
     checkRemovable(path, this.targets.selection);
     const result = await this.sessions

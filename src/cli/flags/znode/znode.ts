@@ -15,6 +15,19 @@ import type { CommandContext } from '../../command-context.js';
 export const parseNodePath = (input: string): string =>
   checkPath(input.length > 1 && !input.endsWith('//') ? input.replace(/\/$/, '') : input);
 
+/**
+ * Throws `usage` if a path ends with a slash, as `/tables/$name` does with an empty variable. Call it before a whole
+ * tree is removed or changed without a prompt.
+ */
+export function rejectTrailingSlash(...inputs: readonly (string | undefined)[]): void {
+  const path = inputs.find((input) => input !== '/' && input?.endsWith('/'));
+  if (path === undefined) return;
+  throw new ZkdError('usage', `Cannot change a whole tree through a path that ends with "/": ${path}`, {
+    details: { reason: 'invalid-path', path },
+    suggestions: ['Check whether a variable is empty. If the path is complete, remove the last slash'],
+  });
+}
+
 export const znodePath = customArg({ parse: async (input) => parseNodePath(input) });
 
 export const pathArgument = {

@@ -2,7 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
 import { dryRunFlag, yesFlag } from '../../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../../cli/flags/target/super-user.js';
-import { pathArgument, versionFlag } from '../../../cli/flags/znode/znode.js';
+import { pathArgument, rejectTrailingSlash, versionFlag } from '../../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../../cli/base/session-command.js';
 import { renderTreeAclPlan } from '../../../cli/render/acl.js';
 import { listWarnings } from '../../../cli/render/risks.js';
@@ -72,6 +72,7 @@ Keep the admin permission for yourself. Without it, only the super user can chan
     const { version, recursive, yes } = flags;
     if (recursive && version !== undefined)
       throw new ZkdError('usage', '--version cannot be used with --recursive: a version applies to a single znode');
+    if (recursive && this.skipsPrompt) rejectTrailingSlash(this.invocation.rawArguments[0]);
     const result = await this.sessions.run(async (session, signal) => {
       if (recursive) return this.#setTree(session, { path, acl: newAcl, yes, signal });
       return { stat: await this.#setNode(session, path, newAcl, version) };
