@@ -21,7 +21,7 @@ export default class ZnodeCp extends WriteTreeCommand {
   ];
   static override changes = true;
   static override summary = 'Copy a tree, within an ensemble or to another one.';
-  static override description = `Copies FROM and its descendants to TO, with their data and ACLs. Unless you select another --mode, existing znodes are not changed, except empty ones that look unfinished.
+  static override description = `Copies FROM and its descendants to TO, with their data and ACLs. Unless you select another --mode, existing znodes are not changed.
 The copy is not atomic. If the command is interrupted, run it again.`;
   static override examples = [
     { description: 'Copy a tree', command: '<%= config.bin %> znode cp /app /copy' },

@@ -28,7 +28,7 @@ export default class ZnodeImport extends WriteTreeCommand {
   ];
   static override changes = true;
   static override summary = 'Import a tree from a file or a folder.';
-  static override description = `Reads a file from "znode export", plain or gzipped, or a folder with one file per znode. Unless you select another --mode, existing znodes are not changed, except empty ones that look unfinished. If the command is interrupted, run it again.`;
+  static override description = `Reads a file from "znode export", plain or gzipped, or a folder with one file per znode. Unless you select another --mode, existing znodes are not changed. If the command is interrupted, run it again.`;
   static override examples = [
     {
       description: 'Create the znodes that are missing at the original path',

@@ -86,7 +86,7 @@ async function create(
     return true;
   } catch (error) {
     if (hasReason(error, 'node-exists')) return false;
-    if (error instanceof ZkdError && (mayBeDone(error) || error.details['left'] !== undefined)) {
+    if (error instanceof ZkdError && mayBeDone(error)) {
       throw new CreateOutcomeUnknownError(error.code, error.message, {
         cause: error,
         suggestions: error.suggestions,

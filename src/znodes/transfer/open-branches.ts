@@ -72,7 +72,7 @@ interface BranchContext {
   readonly failures: Failures;
   readonly dryRun: boolean;
   /** Whether the ACLs of existing znodes must not be touched. */
-  readonly ignoreAcl: boolean;
+  readonly keepsExistingAcls: boolean;
   /** Returns what is known about a parent that has no record, or undefined if its counter needs no check. */
   readonly describeParent: (path: string) => Branch['source'] | undefined;
 }
@@ -144,7 +144,7 @@ export class OpenBranches {
 
   /** Gives an existing parent a temporary ACL, unless it must stay unchanged. Returns whether that succeeded. */
   async #unlock(parent: Branch | undefined): Promise<boolean> {
-    if (this.#context.ignoreAcl) return false;
+    if (this.#context.keepsExistingAcls) return false;
     if (parent?.outcome !== 'unchanged' && parent?.outcome !== 'changed') return false;
     parent.isTemporary = true;
     parent.unlocked ??= this.#context.access.unlock(parent.path);

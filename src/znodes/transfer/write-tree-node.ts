@@ -4,7 +4,7 @@
  */
 import { hasReason, ZkdError } from '../../errors.js';
 import { systemClock, type Clock } from '../../runtime/async/retry-until.js';
-import { isOpenAcl, isWorldReadable, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isWorldReadable, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { accessDeniedError } from '../tree/failures.js';
 import { findChange, StalePlanError, type Revision } from '../tree/revision.js';
 import {
@@ -60,8 +60,7 @@ export async function writeTreeNode(
     signal?.throwIfAborted();
     try {
       const action = await tryOnce(session, path, desired, options);
-      if (mayHaveCreated && (action === 'unchanged' || action === 'recreated')) return 'created';
-      return action === 'recreated' ? 'changed' : action;
+      return mayHaveCreated && action === 'unchanged' ? 'created' : action;
     } catch (error) {
       const delayMs = RETRY_DELAYS_MS[attempt];
       const hasTimedOut = clock.now() - startedAt >= session.timeoutMs;
@@ -75,15 +74,12 @@ export async function writeTreeNode(
 const isRetryable = (error: unknown): boolean =>
   !(error instanceof StalePlanError) && hasReason(error, 'connection-lost', 'timeout', 'bad-version', 'vanished');
 
-/** The result of one attempt. A `recreated` node was left unfinished by an interrupted run or an earlier attempt. */
-type AttemptResult = NodeAction | 'recreated';
-
 async function tryOnce(
   session: ZooKeeperSession,
   path: string,
   desired: DesiredNode,
   options: WriteTreeNodeOptions,
-): Promise<AttemptResult> {
+): Promise<NodeAction> {
   const { access, dryRun, isExpected = false, planned } = options;
   const isRoot = path === '/' && session.chroot === null;
   const mayCreate = !dryRun && !isRoot && !planned;
@@ -95,7 +91,7 @@ async function tryOnce(
     if (mayCreate && isExpected && (await tryCreate(session, path, desired, access))) return 'created';
     throw vanishedError(path);
   }
-  if (existing === 'denied') return writeUnreadable(session, path, desired, options);
+  if (existing === 'denied') return keepUnreadable(session, path, options);
   if (existing.isTemporary) access.onUnfinished();
   const fields = fieldsToWrite(existing, desired);
   if (fields.length === 0) return 'unchanged';
@@ -105,8 +101,6 @@ async function tryOnce(
     version: planned && !fields.includes('data') ? planned.version : existing.stat.version,
     aversion: planned && !fields.includes('acl') ? planned.aversion : existing.aversion,
   });
-  if (wasLeftUnfinished(existing, desired))
-    return dryRun ? 'changed' : recreate(session, path, desired, existing.stat, access);
   if (!options.overwrite) return 'kept';
   if (fields.includes('kind')) throw kindMismatchError(path, existing, desired);
   if (!dryRun) await write(session, path, desired, existing, access);
@@ -120,33 +114,16 @@ function checkPlan(path: string, { planned }: WriteTreeNodeOptions, current: Rev
 }
 
 /** Handles an existing node that may not be read. It counts as different, because it cannot be compared. */
-async function writeUnreadable(
+async function keepUnreadable(
   session: ZooKeeperSession,
   path: string,
-  desired: DesiredNode,
   options: WriteTreeNodeOptions,
-): Promise<AttemptResult> {
+): Promise<NodeAction> {
   const stat = await session.exists(path);
   if (!stat) throw vanishedError(path);
   checkPlan(path, options, stat);
-  const isLeftUnfinished = wasLeftClosed(stat, desired);
-  if (!options.overwrite && !isLeftUnfinished) return 'kept';
-  if (options.overwrite && isLeftUnfinished)
-    return options.dryRun ? 'changed' : recreate(session, path, desired, stat, options.access);
-  throw accessDeniedError(isLeftUnfinished ? 'the check for an unfinished write' : 'reading', path);
-}
-
-/** Deletes the node and creates it again, but only if it has not been written since it was read. */
-async function recreate(
-  session: ZooKeeperSession,
-  path: string,
-  desired: DesiredNode,
-  { version }: Stat,
-  access: NodeAccess,
-): Promise<AttemptResult> {
-  await session.delete(path, { version });
-  if (await tryCreate(session, path, desired, access)) return 'recreated';
-  throw vanishedError(path);
+  if (options.overwrite) throw accessDeniedError('reading', path);
+  return 'kept';
 }
 
 interface ExistingNode extends DesiredNode {
@@ -179,36 +156,9 @@ async function read(session: ZooKeeperSession, path: string): Promise<ExistingNo
   }
 }
 
-/**
- * Whether an interrupted run left the node unfinished. A node with its own ACL is written in four steps: it is created
- * empty, it is "closed" (restricted to its creator), its data is written, and it gets its final ACL. So an unfinished
- * node is either still empty with an open ACL, or closed, with or without its data.
- */
-function wasLeftUnfinished({ stat, acl, data }: ExistingNode, desired: DesiredNode): boolean {
-  const isUntouched = stat.version === 0 && stat.dataLength === 0 && stat.aversion === 0;
-  if (isUntouched && isOpenAcl(acl)) return mayBeUnfinishedCopy(stat, desired);
-  const isClosed = acl.every(({ scheme, permissions }) => scheme === 'digest' && permissions.length === 5);
-  return isClosed && wasLeftClosed(stat, desired) && (stat.version === 0 || data.equals(desired.data));
-}
-
-/**
- * Whether an interrupted run left the node restricted to its creator. That is assumed if the ACL was changed once, and
- * the data is empty or has the desired length. Only the stat is used, because the node may not be readable.
- */
-function wasLeftClosed(stat: Stat, desired: DesiredNode): boolean {
-  const isFilled = stat.version === 1 && stat.dataLength === desired.data.length;
-  const isEmpty = stat.version === 0 && stat.dataLength === 0;
-  return mayBeUnfinishedCopy(stat, desired) && stat.aversion === 1 && (isFilled || isEmpty);
-}
-
 function fieldsToWrite(existing: ExistingNode, desired: DesiredNode): Field[] {
   const isKept = { acl: desired.isAclKept, data: desired.isDataKept, kind: false };
   return differingFields(existing, desired).filter((field) => isKept[field] !== true);
-}
-
-function mayBeUnfinishedCopy({ kind, numChildren }: Stat, desired: DesiredNode): boolean {
-  if (desired.isDataKept === true) return false;
-  return kind === desired.kind && numChildren === 0 && desired.data.length > 0 && !isOpenAcl(desired.acl);
 }
 
 /**

@@ -125,7 +125,7 @@ class TreeWriter {
     this.#branches = new OpenBranches({
       ...context,
       dryRun,
-      ignoreAcl,
+      keepsExistingAcls: ignoreAcl || options.mode === 'create',
       describeParent: this.#describeParent.bind(this),
     });
     this.#writer = new RecordWriter({ ...context, branches: this.#branches, count: this.#count.bind(this) }, options);

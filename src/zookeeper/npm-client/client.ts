@@ -118,9 +118,10 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   create(path: string, data: Uint8Array, creation: CreateParameters, done: Callback<string>): void {
-    const { flags, ttlMs } = creation;
-    // The library cannot send null. An ephemeral node has to belong to the library's session, so it gets empty data.
-    if (data === NULL_DATA && !EPHEMERAL_FLAGS.includes(flags)) {
+    const { flags, ttlMs, acl } = creation;
+    // The library cannot send null or an ACL. An ephemeral node has to belong to the library's session, so it gets
+    // empty data instead of null, and its ACL in a later step.
+    if ((data === NULL_DATA || acl !== undefined) && !EPHEMERAL_FLAGS.includes(flags)) {
       this.#protocol.create(path, data, creation, (code, response) => this.#awaitWrites(() => done(code, response)));
       return;
     }

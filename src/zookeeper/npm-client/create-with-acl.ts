@@ -1,8 +1,8 @@
 /**
- * Creates a node with restricted access through a client library that cannot set an ACL at creation. The node is
- * created empty, is restricted to this session, gets its data, and finally gets its own ACL. So no other client can
- * read the data without permission from the final ACL. Side effects: others may see an empty node first, its versions
- * do not start at 0, and a process killed in between leaves an empty or inaccessible node.
+ * Creates an ephemeral node with restricted access through a client library that cannot set an ACL at creation. The
+ * node is created empty, is restricted to this session, gets its data, and finally gets its own ACL. So no other client
+ * can read the data without permission from the final ACL. Side effects: others may see an empty node first, and its
+ * versions do not start at 0.
  */
 import { randomBytes } from 'node:crypto';
 import { ZkdError } from '../../errors.js';

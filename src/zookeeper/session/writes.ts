@@ -59,7 +59,7 @@ export interface WriteOptions {
   readonly hasCredentials: boolean;
   readonly isSuperUser: boolean;
   readonly limit: RequestLimit;
-  /** Creates a node with an ACL, for clients that cannot set one at creation. Returns the path. */
+  /** Creates an ephemeral node with an ACL, for clients that cannot set one at creation. Returns the path. */
   readonly createInSteps?: (steps: CreationSteps, acl: readonly AclEntry[], isEmpty: boolean) => Promise<string>;
 }
 
@@ -106,7 +106,8 @@ export class Writes {
     const { acl } = options;
     if (acl !== undefined) checkAcl(operation, acl, this);
     const { createInSteps } = this.#options;
-    if (!createInSteps || acl === undefined || isOpenAcl(acl))
+    const isEphemeral = options.mode?.startsWith('ephemeral') === true;
+    if (!createInSteps || !isEphemeral || acl === undefined || isOpenAcl(acl))
       return await this.#create(operation, deadline, data, options).catch((error: unknown) => {
         throw withSchemeHint(error, operation, acl);
       });

@@ -147,11 +147,11 @@ describe('an import', () => {
     expect(await read('/copy')).toBe('theirs');
   });
 
-  it('does not replace an empty znode that the command would take for unfinished', async () => {
+  it('does not replace an empty znode', async () => {
     await world.session.setAcl('/app/a', CLOSED);
     world.server.put('/empty', { data: '' });
     const shown = await preview('import', '/empty', await exportOf('/app/a'));
-    expect(shown).toMatchObject({ count: 0, warnings: [expect.stringContaining('looks unfinished')] });
+    expect(shown).toMatchObject({ count: 0, warnings: [expect.stringContaining('will not be changed')] });
   });
 
   it('keeps the ACLs of the file, with their hashes', async () => {

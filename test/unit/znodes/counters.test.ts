@@ -248,10 +248,12 @@ describe('a parent whose ACL forbids creating children', () => {
     expect(stateOf(target)).toEqual(stateOf(source));
   });
 
-  it('gets missing children from its administrator if it exists already', async () => {
+  it('gets missing children from its administrator if it exists already, but only in an overwrite', async () => {
     protect(`${ALICE}:ra`);
     target.put('/app', { data: 'app', acl: parseAcl(`${ALICE}:ra`) });
-    await imported({}, await connect(target, 'alice'));
+    expect(await failureOf(imported({}, await connect(target, 'alice')))).toMatchObject({ code: 'partial' });
+    expect(target.tree.stat('/app')?.aversion).toBe(0);
+    await imported({ mode: 'overwrite' }, await connect(target, 'alice'));
     expect(stateOf(target)).toEqual(stateOf(source));
   });
 

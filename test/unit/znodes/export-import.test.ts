@@ -1,6 +1,5 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { ZkdError } from '../../../src/errors.js';
 import type { WriteTreeOptions, WriteTreeResult } from '../../../src/znodes/index.js';
 import { diffTrees, type Difference } from '../../../src/znodes/transfer/diff.js';
 import { exportTree, type ExportOptions } from '../../../src/znodes/transfer/export.js';
@@ -335,93 +334,26 @@ describe('import', () => {
     expect(server.requests.filter(({ method }) => method === 'create').length).toBeLessThan(70);
   });
 
-  test('finishes a node that an interrupted run created but did not fill', async () => {
+  test('keeps the empty znodes of other clients, whether they are open or closed', async () => {
     const { server, session } = await serverWith([]);
-    server.put('/app/a', { data: 'secret', acl: BOBS });
+    for (const name of ['closed', 'open']) server.put(`/app/${name}`, { data: 'secret', acl: BOBS });
     const bob = await openFakeSession(server, BOB);
     const text = await exported(bob, '/app');
-    await session.create('/to', Buffer.alloc(0));
-    await session.create('/to/a', Buffer.alloc(0));
-    expect(await imported(bob, text, '/to')).toMatchObject({ changed: 1, kept: 0 });
-    expect([server.text('/to/a'), (await bob.getAcl('/to/a')).acl]).toEqual(['secret', BOBS]);
+    for (const path of ['/to', '/to/closed', '/to/open']) await session.create(path, Buffer.alloc(0));
+    await bob.setAcl('/to/closed', BOBS);
+    expect(await imported(bob, text, '/to')).toMatchObject({ changed: 0, kept: 2 });
+    expect([server.text('/to/closed'), server.text('/to/open')]).toEqual(['', '']);
+    expect((await session.getAcl('/to/open')).acl).toEqual(OPEN_ACL);
   });
 
-  test('finishes an empty or filled node that a killed run with the same credentials left closed', async () => {
-    const { server, session } = await serverWith([]);
-    const theirs = [...BOBS, { scheme: 'world', id: 'anyone', permissions: ['read' as const] }];
-    for (const [name, acl] of [
-      ['empty', BOBS],
-      ['filled', theirs],
-      ['other', theirs],
-    ] as const)
-      server.put(`/app/${name}`, { data: 'secret', acl });
-    const bob = await openFakeSession(server, BOB);
-    const text = await exported(bob, '/app');
-    await session.create('/to', Buffer.alloc(0));
-    for (const name of ['empty', 'filled', 'other']) {
-      await session.create(`/to/${name}`, Buffer.alloc(0));
-      await bob.setAcl(`/to/${name}`, [{ scheme: 'auth', id: '', permissions: OPEN_ACL[0]?.permissions ?? [] }]);
-    }
-    await bob.set('/to/filled', Buffer.from('secret'));
-    await bob.set('/to/other', Buffer.from('theirs'));
-    expect(await imported(bob, text, '/to')).toMatchObject({ changed: 2, kept: 1 });
-    expect(await differences(readTree(bob, '/app'), readTree(bob, '/to'))).toMatchObject([{ path: '/other' }]);
-    expect(server.text('/to/other')).toBe('theirs');
-  });
-
-  test.each([{ outcome: 'unknown' }, { left: '/to' }])(
-    'counts a node as created if its own create was incomplete: %j',
-    async (told) => {
-      const server = new FakeZooKeeper();
-      server.put('/app', { data: 'secret', acl: BOBS });
-      const bob = await openFakeSession(server, BOB);
-      const text = await exported(bob, '/app');
-      let isLost = false;
-      const loseIt = async (path: string): Promise<never> => {
-        isLost = true;
-        await bob.create(path, Buffer.alloc(0));
-        throw new ZkdError('zookeeper-unavailable', 'lost', { details: { reason: 'connection-lost', path, ...told } });
-      };
-      const losing = new Proxy(bob, {
-        get(session, name) {
-          const value: unknown = Reflect.get(session, name);
-          if (typeof value !== 'function') return value;
-          return name === 'create' && !isLost ? loseIt : (value.bind(session) as unknown);
-        },
-      });
-      expect(await imported(losing, text, '/to')).toMatchObject({ created: 1, changed: 0, kept: 0 });
-      expect((await bob.getAcl('/to')).acl).toEqual(BOBS);
-    },
-  );
-
-  test('recreates a node that a killed run left closed if it may overwrite, and keeps other closed nodes', async () => {
-    const { server, session } = await serverWith(['/to/other']);
+  test('keeps a znode that it may not read, and reports it if it is to be overwritten', async () => {
+    const { server, session } = await serverWith(['/app/a']);
+    const text = await exported(session, '/app');
     server.tree.hidesStats = false;
-    server.put('/app', { data: '' });
-    server.put('/app/a', { data: 'secret', acl: BOBS });
-    server.put('/app/other', { data: 'mine', acl: BOBS });
-    const bob = await openFakeSession(server, BOB);
-    const text = await exported(bob, '/app');
-    const eve = await openFakeSession(server, { servers: [], auth: [{ scheme: 'digest', credential: 'eve:x' }] });
-    await eve.create('/to/a', Buffer.alloc(0));
-    for (const path of ['/to/a', '/to/other']) {
-      await eve.setAcl(path, [{ scheme: 'auth', id: '', permissions: ['read', 'write', 'admin'] }]);
-    }
-    const inCreate = await failureOf(imported(bob, text, '/to'));
-    expect(inCreate).toMatchObject({
-      code: 'partial',
-      details: { kept: 1, failedCount: 1, failed: [{ path: '/to/a' }] },
-    });
-    const inOverwrite = await failureOf(imported(bob, text, '/to', { mode: 'overwrite' }));
-    expect(inOverwrite).toMatchObject({
-      code: 'partial',
-      details: { changed: 1, failedCount: 1, failed: [{ path: '/to/other' }] },
-    });
-    expect([server.text('/to/a'), server.text('/to/other')]).toEqual(['secret', '/to/other']);
-    expect((await failureOf(session.get('/to/a'))).code).toBe('denied');
-    server.tree.hidesStats = true;
-    const unseen = await failureOf(imported(session, text, '/to'));
-    expect(unseen.details['failed']).toMatchObject([{ path: '/to/a' }, { path: '/to/other' }]);
+    server.put('/to/a', { acl: BOBS });
+    expect(await imported(session, text, '/to')).toMatchObject({ changed: 0 });
+    const failure = await failureOf(imported(session, text, '/to', { mode: 'overwrite' }));
+    expect(failure).toMatchObject({ code: 'partial', details: { failed: [{ path: '/to/a' }] } });
   });
 
   test('survives a lost connection by reading nodes with an unknown outcome, and counts each once', async () => {
