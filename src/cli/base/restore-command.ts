@@ -55,7 +55,7 @@ export abstract class RestoreCommand extends WriteTreeCommand {
     { explain, onStart, noTerminalError }: PlanPresentation = {},
   ): Promise<RestoreOutcome> {
     const counters = counterOptions(flags);
-    const count = this.#announceCounts(plan, prune, flags['keep-counters']);
+    const count = this.#announceCounts(plan, prune, counters.counters === 'all');
     const risks = await plan.findRisks();
     const effects = { restore: count - plan.removalCount, remove: plan.removalCount };
     let versions = plan.previewVersions(counters.counterLimit);

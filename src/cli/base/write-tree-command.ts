@@ -2,7 +2,8 @@
 import { ZkdError } from '../../errors.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { CheckedWriteOptions, CounterReport, NodeAction, Risk, WriteTreeResult } from '../../znodes/index.js';
-import { counterWarnings, describeRaisedCounters } from '../render/counters.js';
+import { setExitCode } from '../exit-code.js';
+import { counterWarnings, describeRaisedCounters, REUSED_NUMBERS } from '../render/counters.js';
 import { describeRisk } from '../render/risks.js';
 import { describeParent, describeUnfinished, listPaths } from '../render/znode.js';
 import { showNodeProgress } from '../terminal/node-progress.js';
@@ -41,6 +42,10 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     });
     if (result.kept > 0)
       this.output.printInfo('Existing nodes that differ were not changed; use --mode overwrite to overwrite them');
+    if (result.counters.lowWithSequentialChildren > 0 && !this.isDryRun) {
+      this.output.printError(REUSED_NUMBERS);
+      setExitCode('partial');
+    }
     return result;
   }
 

@@ -5,6 +5,8 @@ import { cmd } from '../../runtime/text/suggestion.js';
 
 const MAX_LISTED_COUNTERS = 3;
 
+export const REUSED_NUMBERS = 'The sequence counter of a parent with sequential children is still too low';
+
 export const describeCost = (bytes: number): string => `about ${formatSize(bytes)} of transaction logs on each server`;
 
 export function describeRaisedCounters(report: CounterReport, verb: 'Would raise' | 'Will raise' | 'Raised'): string[] {
@@ -22,13 +24,9 @@ export function counterWarnings(report: CounterReport): string[] {
   };
   const { logBytes, neededLimit } = report;
   const warnings: string[] = [];
-  const isRestricted = withOutcome(report, 'skipped').some(({ error }) => error !== undefined);
-  const access = isRestricted
-    ? ', and either use credentials that may create children of these znodes, or choose a new target path'
-    : '';
   if (report.skipped > 0)
     warnings.push(
-      `${describeReuse('skipped')}. To raise the counters, add --keep-counters${access}. That writes ${describeCost(logBytes.skipped)}`,
+      `${describeReuse('skipped')}. To raise the counters, add --keep-counters. That writes ${describeCost(logBytes.skipped)}`,
     );
   if (report.overLimit > 0) {
     const cost = describeCost(logBytes.overLimit + logBytes.skipped);

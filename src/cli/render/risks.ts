@@ -61,7 +61,7 @@ export function describeRisk(risk: Risk, flags: readonly string[] = []): Suggest
     case 'ephemeral-source':
       return `Znode "${risk.path}" is ephemeral, so it is not copied`;
     case 'reset-counters':
-      return `Without --keep-counters, sequential children can get numbers that were already used below ${listPaths(risk.paths)}`;
+      return `These sequence counters will be lower after the move: ${listPaths(risk.paths)}. To keep them, add --keep-counters and a sufficient --counter-limit`;
     case 'left-quotas':
       if (risk.paths === null) return 'zkd may not read the quotas. If the tree has one, it stays at the old path';
       return `These quotas stay at their old paths: ${listPaths(risk.paths)}`;

@@ -2,15 +2,14 @@ import { boolean } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
-import { counterFlags } from '../../cli/flags/znode/write-tree.js';
+import { counterFlags, counterOptions } from '../../cli/flags/znode/write-tree.js';
 import { rejectTrailingSlash, znodePath } from '../../cli/flags/znode/znode.js';
 import { counterWarnings } from '../../cli/render/counters.js';
 import { describeAtomicity, describeMoveSteps, describeUnfinishedMove, MOVE_LIMITS } from '../../cli/render/move.js';
 import { listWarnings } from '../../cli/render/risks.js';
 import { formatNodeCount, showNodeProgress } from '../../cli/terminal/node-progress.js';
-import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { applyMove, planMove, type CounterReport, type MovePlan, type MovePreview } from '../../znodes/index.js';
+import { applyMove, planMove, type MovePlan, type MovePreview } from '../../znodes/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
 interface MvResult extends MovePreview {
@@ -28,7 +27,7 @@ export default class ZnodeMv extends SessionCommand<MvResult> {
   ];
   static override changes = true;
   static override summary = 'Move or rename a tree.';
-  static override description = `Moves FROM and its descendants to TO, with their data and ACLs. Versions and times are reset, and container and TTL znodes become persistent. A tree with ephemeral znodes cannot be moved.
+  static override description = `Moves FROM and its descendants to TO, with their data, ACLs and sequence counters. Versions and times are reset, and container and TTL znodes become persistent. A tree with ephemeral znodes cannot be moved.
 The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks for confirmation, copies the tree, verifies the copy and removes the original. If that is interrupted, run the command again.`;
   static override examples = [
     { description: 'Rename a znode', command: '<%= config.bin %> znode mv /app/config /app/settings' },
@@ -56,7 +55,7 @@ The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks
     const { from, to } = args;
     // An atomic move has no prompt.
     rejectTrailingSlash(...this.invocation.rawArguments);
-    const request = { from, to, parents: flags.parents, keepCounters: flags['keep-counters'] };
+    const request = { from, to, parents: flags.parents, ...counterOptions(flags) };
     return this.sessions
       .run(async (session, signal, connection) => {
         const plan = await planMove(session, connection, { ...request, signal });
@@ -68,7 +67,7 @@ The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks
           warnings: await listWarnings(plan),
           questions: preview.atomic ? [] : [{ text: `The move is ${atomicity}. Move "${from}" to "${to}"?` }],
           preview: () => undefined,
-          apply: () => this.#move(session, plan, flags['counter-limit']),
+          apply: () => this.#move(session, plan),
         });
         const verb = this.isDryRun ? 'would be moved' : 'moved';
         this.output.summarize(`${from}: ${verb} to ${to}, ${formatNodeCount(preview.nodes)}, ${atomicity}`);
@@ -80,24 +79,19 @@ The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks
       });
   }
 
-  async #move(session: ZooKeeperSession, plan: MovePlan, counterLimit: number): Promise<void> {
+  async #move(session: ZooKeeperSession, plan: MovePlan): Promise<void> {
     const { from, nodes } = plan.preview;
     const { onProgress, done } = showNodeProgress(await this.output.progress(), `move ${from}`, nodes);
-    try {
-      await applyMove(session, plan, {
-        signal: this.interruption(),
-        counterLimit,
-        onStarted: () => {
-          this.#hasStarted = true;
-        },
-        onProgress: (phase, count) => onProgress(count, phase === 'copy' ? 'copying' : 'removing'),
-      });
-    } catch (error) {
-      const counters = error instanceof ZkdError ? error.details['counters'] : undefined;
-      if (counters && plan.keepCounters)
-        for (const warning of counterWarnings(counters as CounterReport)) this.output.printWarning(warning);
-      throw error;
-    }
+    await applyMove(session, plan, {
+      signal: this.interruption(),
+      onStarted: () => {
+        this.#hasStarted = true;
+      },
+      onCounters: (report) => {
+        for (const warning of counterWarnings(report)) this.output.printWarning(warning);
+      },
+      onProgress: (phase, count) => onProgress(count, phase === 'copy' ? 'copying' : 'removing'),
+    });
     done();
   }
 }

@@ -194,7 +194,7 @@ Ephemeral znodes are not restored. Run the steps that it prints for Kafka, Solr 
     const outcome = await this.executePlan(
       request,
       plan,
-      { ...flags, 'keep-counters': true },
+      { ...flags, 'keep-counters': flags['keep-counters'] ?? true },
       { explain, onStart, noTerminalError },
     );
     const { counters, versions } = outcome;

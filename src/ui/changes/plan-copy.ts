@@ -30,7 +30,7 @@ export async function planTreeCopy(from: string, to: string, context: PlanContex
     }
   }
   const plan = await planRevert(session, to, { readRecords, parents: new Map() }, { prune: false, scratch, signal });
-  await rehearsePlan(plan, 'none', context);
+  await rehearsePlan(plan, 'created', context);
   const count = plan.changeCount + plan.parents.length;
   return {
     summary: `Create ${formatNodeCount(count)}`,
@@ -40,7 +40,7 @@ export async function planTreeCopy(from: string, to: string, context: PlanContex
     command,
     findRisks,
     async apply() {
-      return `Copied to ${to}: ${formatNodeCount(await writePlan(plan, 'none', context))}`;
+      return `Copied to ${to}: ${formatNodeCount(await writePlan(plan, 'created', context))}`;
     },
   };
 }

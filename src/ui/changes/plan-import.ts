@@ -57,7 +57,7 @@ export async function planFileImport(path: string, file: ChosenFile, context: Pl
   // A user who selects the parent of a deleted tree may expect the tree to appear below it.
   if (plan.source !== path && plan.changeCount > 0 && (await readStat(session, path)) !== null)
     warn(`This puts the children of "${plan.source}" directly in "${path}". To keep them apart, enter a new path`);
-  await rehearsePlan(plan, 'none', context);
+  await rehearsePlan(plan, 'created', context);
   const count = plan.changeCount > 0 ? plan.changeCount + plan.parents.length : 0;
   return {
     summary: count > 0 ? `Create ${formatNodeCount(count)}` : 'No znode of the file is missing',
@@ -68,7 +68,7 @@ export async function planFileImport(path: string, file: ChosenFile, context: Pl
     findRisks: plan.findRisks,
     async apply() {
       warnOfUnfinished(plan, context);
-      const written = await writePlan(plan, 'none', context);
+      const written = await writePlan(plan, 'created', context);
       if (written < count) warn(`Another client has created ${formatNodeCount(count - written)} since the preview`);
       return `Imported to ${path}: ${formatNodeCount(written)}`;
     },

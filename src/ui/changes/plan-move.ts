@@ -1,14 +1,15 @@
 /** Plans the move of a tree, as `znode mv --parents` does. */
+import { counterWarnings } from '../../cli/render/counters.js';
 import { describeAtomicity, describeMoveSteps, describeUnfinishedMove, MOVE_LIMITS } from '../../cli/render/move.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { applyMove, planMove } from '../../znodes/index.js';
+import { applyMove, planMove, type CounterReport } from '../../znodes/index.js';
 import { linesOf } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
 
 export async function planTreeMove(from: string, to: string, context: PlanContext): Promise<Plan> {
   const { session, connection, signal, warn, onProgress } = context;
-  const plan = await planMove(session, connection, { from, to, parents: true, keepCounters: false, signal });
+  const plan = await planMove(session, connection, { from, to, parents: true, signal });
   const { preview, findRisks } = plan;
   const command = cmd`zkd znode mv ${from} ${to} ${preview.parents.length > 0 ? ['--parents'] : []}`;
   const steps = describeMoveSteps(preview);
@@ -30,7 +31,10 @@ export async function planTreeMove(from: string, to: string, context: PlanContex
         move.hasStarted = true;
       };
       try {
-        await applyMove(session, plan, { signal, onStarted, onProgress: reportPhase });
+        const onCounters = (report: CounterReport): void => {
+ for (const warning of counterWarnings(report)) warn(warning);
+ };
+ await applyMove(session, plan, { signal, onStarted, onCounters, onProgress: reportPhase });
       } catch (error) {
         if (move.hasStarted) warn(describeUnfinishedMove(from, to));
         throw error;

@@ -1,7 +1,8 @@
 /** Rehearses and applies the plan of a copy or a restore. */
-import { counterWarnings } from '../../cli/render/counters.js';
+import { counterWarnings, REUSED_NUMBERS } from '../../cli/render/counters.js';
 import { versionWarnings } from '../../cli/render/versions.js';
 import { describeUnfinished } from '../../cli/render/znode.js';
+import { ZkdError } from '../../errors.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { rehearse, type CounterReport, type RevertPlan, type VersionReport } from '../../znodes/index.js';
 import type { PlanContext } from './plan.js';
@@ -10,7 +11,7 @@ import { warnOfRisks } from './risks.js';
 /** Adds to the preview what the write will leave undone. Returns what it will do to the sequence counters. */
 export async function rehearsePlan(
   plan: RevertPlan,
-  scope: 'none' | 'all',
+  scope: 'created' | 'all',
   context: PlanContext,
 ): Promise<CounterReport | undefined> {
   const { counters, risks } = await rehearse(plan, { counters: scope, signal: context.signal });
@@ -27,7 +28,7 @@ export function warnOfFollowUps(followUps: readonly Suggestion[], { ui, warn }: 
 /** Writes the znodes that are still as they were planned, and returns their number. */
 export async function writePlan(
   plan: RevertPlan,
-  counters: 'none' | 'all',
+  counters: 'created' | 'all',
   { signal, onProgress, warn }: PlanContext,
 ): Promise<number> {
   let written = 0;
@@ -41,5 +42,6 @@ export async function writePlan(
   const onUnfinished = (paths: readonly string[]): void => warn(describeUnfinished(paths, 'Run the command below'));
   const result = await plan.write({ counters, signal, onNode, onVersions, onUnfinished });
   for (const warning of counterWarnings(result.counters)) warn(warning);
+  if (counters === 'created' && result.counters.lowWithSequentialChildren > 0) throw new ZkdError('partial', REUSED_NUMBERS);
   return result.created + result.changed + result.parents.length;
 }

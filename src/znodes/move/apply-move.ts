@@ -3,6 +3,7 @@ import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import type { TransactionStep, ZooKeeperSession } from '../../zookeeper/index.js';
 import { copyTree } from '../transfer/copy.js';
+import { hasLowCounters, type CounterReport } from '../transfer/counters.js';
 import { Failures } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 import { removeTree } from '../tree/remove-tree.js';
@@ -14,8 +15,8 @@ import type { MovePlan } from './plan-move.js';
 
 export interface MoveOptions {
   readonly signal: AbortSignal;
-  /** The maximum amount by which the sequence counter of one parent is raised. */
-  readonly counterLimit?: number;
+  /** Called after the copy of a move that is not atomic. */
+  readonly onCounters?: (report: CounterReport) => void;
   /** Called when a move that is not atomic has begun, so that a failure leaves it unfinished. */
   readonly onStarted?: () => void;
   /** Called with the number of znodes that were copied or removed so far. */
@@ -98,19 +99,24 @@ async function startMove(session: ZooKeeperSession, { preview }: MovePlan): Prom
 
 async function copySource(
   session: ZooKeeperSession,
-  { preview: { from, to }, keepCounters }: MovePlan,
-  { signal, counterLimit, onProgress }: MoveOptions,
+  { preview: { from, to, reason }, counters: requested, counterLimit }: MovePlan,
+  { signal, onCounters, onProgress }: MoveOptions,
 ): Promise<void> {
   let copied = 0;
   const onNode = (): void => {
     copied += 1;
     onProgress?.('copy', copied);
   };
-  const options = { mode: 'create', counters: keepCounters ? 'all' : 'none', counterLimit, signal, onNode } as const;
+  // The existing parents of an unfinished move come from its earlier run.
+  const scope = requested === 'created' && reason === 'unfinished' ? 'all' : requested;
+  const options = { mode: 'create', counters: scope, counterLimit, signal, onNode } as const;
   const { counters } = await copyTree({ session, path: from }, { session, path: to }, options);
-  if (counters.overLimit + counters.failed === 0) return;
+  onCounters?.(counters);
+  const isIncomplete = requested === 'all' ? hasLowCounters(counters) : counters.lowWithSequentialChildren > 0;
+  if (!isIncomplete) return;
   throw new ZkdError('partial', `"${from}" was copied but not removed: some sequence counters could not be raised`, {
     details: { from, to, counters },
+    suggestions: ['To finish the move without them, add --no-keep-counters'],
   });
 }
 

@@ -15,6 +15,7 @@ import {
 } from '../../zookeeper/index.js';
 import { parentMissingError } from '../create.js';
 import { findQuotaPaths, withQuotaStore, type SessionOpener } from '../quota/quota-store.js';
+import { DEFAULT_COUNTER_LIMIT, type CounterScope } from '../transfer/counters.js';
 import { resumeImporterIdentity } from '../transfer/importer-key.js';
 import { findRemovalDangers } from '../tree/application-check.js';
 import { accessDeniedError } from '../tree/failures.js';
@@ -24,21 +25,24 @@ import type { CheckedPlan, Risk } from '../tree/risk.js';
 import { findTransferExposure, isClosed } from '../tree/secrecy.js';
 import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
 import { findMismatches } from './compare-copy.js';
+import { planCounterSteps } from './counter-steps.js';
 import { hasMarker, markerPathOf, type MovePaths } from './marker.js';
 import { ChildPermissions } from './permissions.js';
-import { readSource, type MoveSource } from './read-source.js';
+import { readSource, type MoveSource, type UsedCounter } from './read-source.js';
 
 export interface MoveRequest extends MovePaths {
   /** Whether to create missing parents of the target: empty, and open to everybody. */
   readonly parents: boolean;
-  /** Whether to raise the sequence counters of the target to those of the source. */
-  readonly keepCounters: boolean;
+  /** Default: `created`. With `all`, the source stays if any counter cannot be kept. */
+  readonly counters?: CounterScope;
+  /** The maximum amount by which the sequence counter of one parent is raised. */
+  readonly counterLimit?: number;
   readonly signal: AbortSignal;
 }
 
 /**
  * Why a move takes several transactions: the tree is `too-large` for one, an `acl` forbids creating children,
- * `counters` have to be raised, the target is an identical `copy`, or an earlier move is `unfinished`.
+ * `counters` cannot be raised in it, the target is an identical `copy`, or an earlier move is `unfinished`.
  */
 export type StepwiseReason = 'too-large' | 'acl' | 'counters' | 'copy' | 'unfinished';
 
@@ -63,7 +67,8 @@ export interface MovePlan extends CheckedPlan {
   readonly revisions: ReadonlyMap<string, Revision>;
   /** The transaction of an atomic move. */
   readonly steps: readonly TransactionStep[] | undefined;
-  readonly keepCounters: boolean;
+  readonly counters: CounterScope;
+  readonly counterLimit: number;
 }
 
 /** What is left of a source that an interrupted move has already removed. */
@@ -73,7 +78,6 @@ const REMOVED_SOURCE: MoveSource = {
   steps: undefined,
   hasRestrictedParent: false,
   usedCounters: [],
-  sequenceParents: new Set(),
 };
 
 /** Plans a move. Rejects if it could not be completed, as far as that can be known in advance. */
@@ -82,7 +86,7 @@ export async function planMove(
   connection: SessionOpener,
   request: MoveRequest,
 ): Promise<MovePlan> {
-  const { from, to, keepCounters, signal } = request;
+  const { from, to, counters = 'created', counterLimit = DEFAULT_COUNTER_LIMIT, signal } = request;
   checkMovable(request, session);
   await session.sync('/');
   const isUnfinished = await hasMarker(session, request);
@@ -98,13 +102,19 @@ export async function planMove(
   const parentSteps = parents.map((path): TransactionStep => {
     return { kind: 'create', path, data: Buffer.alloc(0), acl: OPEN_ACL };
   });
-  const steps = source.steps && [...parentSteps, ...source.steps];
+  const treeSteps = source.steps && [...parentSteps, ...source.steps];
+  const raised = source.usedCounters.filter(({ gap }) => counters !== 'none' && gap <= counterLimit);
+  const reset = source.usedCounters.filter(({ gap }) => counters === 'none' || gap > counterLimit);
+  const mustKeep = ({ hasSequentialChildren }: UsedCounter): boolean =>
+    counters === 'all' || (counters === 'created' && hasSequentialChildren);
+  const counterSteps = reset.some(mustKeep) ? undefined : planCounterSteps(request, raised);
+  const steps = treeSteps && counterSteps && [...treeSteps, ...counterSteps];
   const findReason = async (): Promise<StepwiseReason | null> => {
     if (isUnfinished) return 'unfinished';
     if (hasTarget) return 'copy';
     if (source.hasRestrictedParent) return 'acl';
-    if (keepCounters && source.usedCounters.length > 0) return 'counters';
-    return steps && (await fitsOneTransaction(session, steps)) ? null : 'too-large';
+    if (steps && (await fitsOneTransaction(session, steps))) return null;
+    return treeSteps && (await fitsOneTransaction(session, treeSteps)) ? 'counters' : 'too-large';
   };
   const reason = await findReason();
   const atomic = reason === null;
@@ -119,11 +129,12 @@ export async function planMove(
   if (!atomic && parents.length === 0) await requirePermission('delete', markerPathOf(to));
 
   const { revisions, bytes } = source;
-  const usedCounters = keepCounters ? [] : source.usedCounters;
-  const resetCounters = hasTarget ? await findLowerCounters(session, request, usedCounters) : usedCounters;
+  const keepsTarget = reason === 'copy' && counters !== 'all';
+  const unraised = (keepsTarget ? source.usedCounters : reset).map(({ path }) => path);
+  const resetCounters = hasTarget ? await findLowerCounters(session, request, unraised) : unraised;
   const quotas = await findQuotasWithin(session, connection, from);
   const preview = { from, to, nodes: revisions.size, bytes, atomic, reason, parents, resetCounters, quotas };
-  const countersAtRisk = resetCounters.filter((path) => source.sequenceParents.has(path));
+  const countersAtRisk = counters === 'none' ? [] : resetCounters;
   const findRisks = async (): Promise<Risk[]> => {
     // An unfinished move may have removed its source already.
     const isRootOpen = hasSource && !(await isClosed(session, from));
@@ -131,10 +142,10 @@ export async function planMove(
     const dangers = await findRemovalDangers(session, revisions.keys());
     return [...dangers, ...exposure, ...findLosses(countersAtRisk, quotas)];
   };
-  return { preview, revisions, steps: atomic ? steps : undefined, keepCounters, findRisks };
+  return { preview, revisions, steps: atomic ? steps : undefined, counters, counterLimit, findRisks };
 }
 
-/** Returns what this particular move does not keep. `counters` are those that seem to get sequential children. */
+/** Returns what this particular move does not keep. */
 function findLosses(counters: readonly string[], quotas: MovePreview['quotas']): Risk[] {
   const risks: Risk[] = [];
   if (counters.length > 0) risks.push({ kind: 'reset-counters', paths: counters });

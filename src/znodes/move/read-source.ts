@@ -6,11 +6,11 @@ import {
   MAX_TRANSACTION_BYTES,
   readNextSequence,
   parentPath,
-  SEQUENCE_NUMBER,
   stepSize,
   type TransactionStep,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
+import { isSequentialChild } from '../transfer/implied-counter.js';
 import { finalAclOf } from '../transfer/temporary-acl.js';
 import { accessDeniedError } from '../tree/failures.js';
 import { revisionOf, type Revision } from '../tree/revision.js';
@@ -19,9 +19,16 @@ import { walk } from '../tree/walk.js';
 import type { MovePaths } from './marker.js';
 import type { ChildPermissions } from './permissions.js';
 
-const NUMBERED_NAME = new RegExp(`${SEQUENCE_NUMBER}$`);
-/** A znode without children that once had this many is probably an empty queue, or a source of ids. */
-const MIN_FORMER_CHILDREN = 10;
+/** A znode that has lost children, so that the sequence counter of a copy is lower than its own. */
+export interface UsedCounter {
+  readonly path: string;
+  readonly nextSequence: number;
+  /** By how much the counter of a new copy is too low. */
+  readonly gap: number;
+  /** Whether its ACL lets this session create and delete a child. */
+  readonly isOpen: boolean;
+  hasSequentialChildren: boolean;
+}
 
 export interface MoveSource {
   /** The revision of each znode, in tree order. */
@@ -31,10 +38,7 @@ export interface MoveSource {
   readonly steps: readonly TransactionStep[] | undefined;
   /** Whether a parent has an ACL that does not let this session create children. */
   readonly hasRestrictedParent: boolean;
-  /** The znodes that have lost children, so that the sequence counter of a copy is lower than theirs. */
-  readonly usedCounters: readonly string[];
-  /** The znodes that seem to get sequential children. ZooKeeper does not record that. */
-  readonly sequenceParents: ReadonlySet<string>;
+  readonly usedCounters: readonly UsedCounter[];
 }
 
 export async function readSource(
@@ -44,8 +48,7 @@ export async function readSource(
   signal: AbortSignal,
 ): Promise<MoveSource> {
   const revisions = new Map<string, Revision>();
-  const usedCounters: string[] = [];
-  const sequenceParents = new Set<string>();
+  const usedCounters = new Map<string, UsedCounter>();
   const creates: TransactionStep[] = [];
   const deletes: TransactionStep[] = [];
   let bytes = 0;
@@ -62,9 +65,14 @@ export async function readSource(
     }
     revisions.set(path, revisionOf(stat));
     const nextSequence = await readNextSequence(session, path, stat);
-    if (nextSequence > stat.numChildren) usedCounters.push(path);
-    if (NUMBERED_NAME.test(path)) sequenceParents.add(parentPath(path) ?? '/');
-    if (stat.numChildren === 0 && nextSequence >= MIN_FORMER_CHILDREN) sequenceParents.add(path);
+    const gap = nextSequence - stat.numChildren;
+    if (gap > 0) {
+      const mayCreate = await permissions.allows('create', path, finalAclOf(acl));
+      const isOpen = mayCreate && (await permissions.allows('delete', path, finalAclOf(acl)));
+      usedCounters.set(path, { path, nextSequence, gap, isOpen, hasSequentialChildren: false });
+    }
+    const parent = usedCounters.get(parentPath(path) ?? '/');
+    if (parent) parent.hasSequentialChildren ||= isSequentialChild(path, parent.nextSequence);
     bytes += data.length;
     if (stepBytes > MAX_TRANSACTION_BYTES) continue;
     const target = absolutePath(to, relativePath(from, path));
@@ -75,7 +83,7 @@ export async function readSource(
     stepBytes += stepSize(create, session.chroot ?? '') + stepSize(remove, session.chroot ?? '');
   }
   const steps = stepBytes > MAX_TRANSACTION_BYTES ? undefined : [...creates, ...deletes.toReversed()];
-  return { revisions, bytes, steps, hasRestrictedParent, usedCounters, sequenceParents };
+  return { revisions, bytes, steps, hasRestrictedParent, usedCounters: [...usedCounters.values()] };
 }
 
 function ephemeralError(from: string, path: string): ZkdError {

@@ -1,6 +1,6 @@
 /** Copies a tree to another path or to another ensemble. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { isUnmaskedAcl, isWorldReadable, OPEN_ACL, type AclEntry, type Stat } from '../../zookeeper/index.js';
+import { isUnmaskedAcl, isWorldReadable, OPEN_ACL, readNextSequence, type AclEntry, type Stat } from '../../zookeeper/index.js';
 import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
 import { ExposureCheck, type CheckedWriteOptions } from './exposure-check.js';
@@ -98,7 +98,8 @@ function writeCopy(
   const records = readTree(from.session, from.path, { ephemerals: true, signal });
   const parentAcl = (path: string): Promise<readonly AclEntry[]> | readonly AclEntry[] =>
     isParentOf(from, path) && options.ignoreAcl !== true ? readParentAcl(from, path, options) : OPEN_ACL;
-  const writeOptions = { ...options, ephemerals, parentAcl };
+  const readParentCounter = (path: string): Promise<number | undefined> => readCounterAbove(from, path);
+  const writeOptions = { ...options, ephemerals, parentAcl, readParentCounter };
   return check ? check.write(records, writeOptions) : writeTree(to.session, to.path, records, writeOptions);
 }
 
@@ -116,6 +117,12 @@ async function readParentAcl(
   if (found !== undefined && isUnmaskedAcl(found.acl)) return found.acl;
   onOpenParent?.(path);
   return OPEN_ACL;
+}
+
+/** Reads the sequence counter of a path, if that is one of the source tree's parents. */
+async function readCounterAbove(from: TreeLocation, path: string): Promise<number | undefined> {
+  const stat = isParentOf(from, path) ? await readStat(from.session, path) : null;
+  return stat === null || stat === 'denied' ? undefined : readNextSequence(from.session, path, stat);
 }
 
 /**

@@ -38,7 +38,7 @@ export interface LowCounter {
   readonly found: number;
   readonly expected: number;
   readonly outcome: CounterOutcome;
-  /** Why the counter could not be raised, or why a second run cannot raise it either. */
+  /** Why the counter could not be raised. */
   readonly error?: string;
 }
 
@@ -50,6 +50,8 @@ export interface CounterReport extends Readonly<ByOutcome> {
   readonly parents: readonly LowCounter[];
   /** For each outcome, about how much each server writes to its transaction log if those counters are raised. */
   readonly logBytes: Readonly<ByOutcome>;
+  /** The number of parents that have sequential children, and whose counters stay too low. */
+  readonly lowWithSequentialChildren: number;
   /** The lowest limit with which all counters can be raised. */
   readonly neededLimit: number;
 }
@@ -61,11 +63,7 @@ export interface WrittenParent {
   /** Who created the parent: this run, an interrupted run (`resumed`), or another client. */
   readonly origin: 'created' | 'resumed' | 'existing';
   readonly createdChildren: number;
-  /**
-   * Whether the parent has a temporary ACL. If its counter is not to be raised, it has one only because its final ACL
-   * does not let this user create children.
-   */
-  readonly isRestricted: boolean;
+  readonly hasSequentialChildren: boolean;
 }
 
 interface CounterOptions {
@@ -87,12 +85,20 @@ const UNREADABLE_ACL: readonly AclEntry[] = [{ scheme: 'world', id: 'anyone', pe
 /** The size of a create and a delete in a logged transaction, without their paths. */
 const PAIR_LOG_BYTES = 60;
 const MAX_LOST_REPLIES = 5;
-const RESTRICTED_PARENT_MESSAGE = 'Its ACL does not let you create children';
 
 const zeroByOutcome = (): ByOutcome => ({ raised: 0, overtaken: 0, skipped: 0, overLimit: 0, failed: 0 });
 
 /** Returns whether a counter that was to be raised is still too low. */
 export const hasLowCounters = ({ overLimit, failed }: CounterReport): boolean => overLimit + failed > 0;
+
+/** Returns the steps that raise a parent's counter by one. */
+export function incrementSteps(parent: string): readonly TransactionStep[] {
+  const path = joinPath(parent, COUNTER_CHILD_NAME);
+  return [
+    { kind: 'create', path, data: Buffer.alloc(0), acl: UNREADABLE_ACL },
+    { kind: 'delete', path },
+  ];
+}
 
 export class Counters {
   readonly #session: ZooKeeperSession;
@@ -103,6 +109,7 @@ export class Counters {
   readonly #logBytes = zeroByOutcome();
   readonly #listed: LowCounter[] = [];
   #neededLimit = 0;
+  #lowWithSequentialChildren = 0;
 
   constructor(session: ZooKeeperSession, options: CounterOptions) {
     this.#session = session;
@@ -111,24 +118,30 @@ export class Counters {
 
   get report(): CounterReport {
     const parents = this.#listed.toSorted((a, b) => compare(a.path, b.path));
-    return { ...this.#counts, parents, logBytes: { ...this.#logBytes }, neededLimit: this.#neededLimit };
+    return {
+      ...this.#counts,
+      parents,
+      logBytes: { ...this.#logBytes },
+      lowWithSequentialChildren: this.#lowWithSequentialChildren,
+      neededLimit: this.#neededLimit,
+    };
   }
 
   /** Raises the parent's counter if it is too low and the options allow that, and adds the outcome to the report. */
   async finish(parent: WrittenParent): Promise<void> {
     const { path, expected, origin, createdChildren } = parent;
     const { scope, limit, dryRun } = this.#options;
+    if (scope === 'none') return;
     const found = await this.#readCounter(parent);
     if (found === undefined) return;
-    const isInScope = scope === 'all' || (scope !== 'none' && origin !== 'existing');
+    const isInScope = scope === 'all' || origin !== 'existing';
     const wasUsed = origin === 'created' && found > createdChildren;
     if (found >= expected && !wasUsed) return;
     const counter = { path, found, expected };
     const isOverLimit = expected - found > limit;
     if (isOverLimit || (!isInScope && found < expected)) {
-      if (isOverLimit) this.#add({ ...counter, outcome: 'overLimit' });
-      else if (parent.isRestricted) this.#add({ ...counter, outcome: 'skipped', error: RESTRICTED_PARENT_MESSAGE });
-      else this.#add({ ...counter, outcome: 'skipped' });
+      this.#add({ ...counter, outcome: isOverLimit ? 'overLimit' : 'skipped' });
+      if (parent.hasSequentialChildren) this.#lowWithSequentialChildren += 1;
       return;
     }
     try {
@@ -137,6 +150,7 @@ export class Counters {
     } catch (error) {
       if (!concernsNodeOnly(error)) throw error;
       this.#add({ ...counter, outcome: 'failed', error: error.message });
+      if (parent.hasSequentialChildren) this.#lowWithSequentialChildren += 1;
     }
   }
 
@@ -164,9 +178,7 @@ export class Counters {
 
   /** Raises the counter to `expected`. Returns false if another client may have created children meanwhile. */
   async #raise(path: string, found: number, expected: number): Promise<boolean> {
-    const child = joinPath(path, COUNTER_CHILD_NAME);
-    const create: TransactionStep = { kind: 'create', path: child, data: Buffer.alloc(0), acl: UNREADABLE_ACL };
-    const pair: readonly TransactionStep[] = [create, { kind: 'delete', path: child }];
+    const pair = incrementSteps(path);
     const maxPairs = await countPerTransaction(this.#session, pair, expected - found);
     const estimate = this.#session.isKeeper ? await this.#readEstimate(path) : undefined;
     const surplus = (estimate ?? found) - found;

@@ -19,3 +19,9 @@ export function impliedCounterOf(path: string, recorded?: number): number {
   if (implied <= (recorded ?? 0) + MAX_NEWER_CHILDREN) return implied;
   return recorded === undefined && !HASH_SUFFIX.test(path) ? implied : 0;
 }
+
+/** Whether a znode's name ends with a number that its parent's counter has given out. */
+export function isSequentialChild(path: string, parentCounter: number): boolean {
+  const suffix = path.slice(-10);
+  return /^\d{10}$/.test(suffix) && Number(suffix) < parentCounter;
+}

@@ -8,7 +8,7 @@ import { concernsNodeOnly, type Failures } from '../tree/failures.js';
 import { isWithin } from '../tree/tree-path.js';
 import type { Counters, WrittenParent } from './counters.js';
 import type { NodeAccess } from './create-node.js';
-import { hasSequenceNumber, impliedCounterOf } from './implied-counter.js';
+import { hasSequenceNumber, impliedCounterOf, isSequentialChild } from './implied-counter.js';
 import { readAcl, type ParentAccess } from './parent-access.js';
 import type { TreeRecord } from './record-format.js';
 import { finalAclOf, isTemporaryAcl, type ParentWork, type Position } from './temporary-acl.js';
@@ -28,6 +28,8 @@ export class Branch {
   children = 0;
   createdChildren = 0;
   hasFailedChild = false;
+  /** Always false for a parent above the tree, because its children have their numbers from elsewhere. */
+  hasSequentialChildren = false;
   /** The number of events to wait for: the znode's own write, the last record of its subtree, and each open child. */
   pendingCount = 2;
   unlocked: Promise<boolean> | undefined;
@@ -126,6 +128,8 @@ export class OpenBranches {
       if (outcome === 'failed') parent.hasFailedChild = true;
       else if (outcome !== 'omitted') parent.children += 1;
       if (outcome === 'created') parent.createdChildren += 1;
+      if (outcome !== 'omitted' && parent.source.kind)
+        parent.hasSequentialChildren ||= isSequentialChild(branch.path, parent.nextSequence);
     }
     this.#release(branch);
   }
@@ -162,11 +166,10 @@ export class OpenBranches {
 
   async finish(branch: Branch): Promise<void> {
     const { counters, failures, dryRun } = this.#context;
-    const { path, origin, createdChildren } = branch;
+    const { path, origin, createdChildren, hasSequentialChildren } = branch;
     try {
       const expected = branch.nextSequence;
-      const isRestricted = branch.isTemporary;
-      if (branch.mayHaveLowCounter) await counters.finish({ path, expected, origin, createdChildren, isRestricted });
+      if (branch.mayHaveLowCounter) await counters.finish({ path, expected, origin, createdChildren, hasSequentialChildren });
       if (branch.isTemporary && !dryRun) await this.#setFinalAcl(branch);
     } catch (error) {
       if (!concernsNodeOnly(error)) throw error;

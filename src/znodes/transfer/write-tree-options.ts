@@ -55,9 +55,9 @@ export interface WriteTreeOptions {
   readonly excluded?: ReadonlySet<string>;
   /** Returns the ACL for a missing parent of the target. Default: open access. */
   readonly parentAcl?: ParentAcl;
-  /**
-   * Which parents get their sequence counters raised. The default is `created` if there is a plan, and `none` if not.
-   */
+  /** Returns the sequence counter for a missing parent of the target, if the source has one for it. */
+  readonly readParentCounter?: (path: string) => Promise<number | undefined>;
+  /** Which parents get their sequence counters raised. Default: `created`. */
   readonly counters?: CounterScope;
   /** The maximum amount by which the counter of one parent is raised. */
   readonly counterLimit?: number;

@@ -118,7 +118,7 @@ class TreeWriter {
       signal,
       onCounter,
     } = options;
-    this.#counterScope = options.counters ?? (options.plan ? 'created' : 'none');
+    this.#counterScope = options.counters ?? 'created';
     this.#counters = new Counters(session, { scope: this.#counterScope, limit, dryRun, signal, onCounter });
     this.#access = new ParentAccess(session);
     const context = { session, access: this.#access, counters: this.#counters, failures: this.#failures };
@@ -369,7 +369,7 @@ class TreeWriter {
     const parents = plan?.parents ?? (await findMissingParents(this.#session, this.#target, parentAcl));
     for (const parent of parents) {
       try {
-        const action = await createParent(this.#session, parent, this.#branches, options);
+        const action = await createParent(this.#session, await this.#withCounter(parent), this.#branches, options);
         if (action === 'created') this.#createdParents.push(parent);
       } catch (error) {
         if (!concernsNodeOnly(error)) throw error;
@@ -379,6 +379,11 @@ class TreeWriter {
         return;
       }
     }
+  }
+
+  async #withCounter(parent: MissingParent): Promise<MissingParent> {
+    const nextSequence = await this.#options.readParentCounter?.(parent.path);
+    return nextSequence === undefined ? parent : { ...parent, nextSequence };
   }
 
   async #prune(): Promise<void> {

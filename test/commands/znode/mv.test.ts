@@ -53,23 +53,11 @@ describe('a move that fits one transaction', () => {
     expect(paths()).toEqual(expected);
   });
 
-  it.each([
-    ['only a plain child', ['gone'], [], false],
-    ['a plain child, and still has one', ['gone'], ['kept'], false],
-    ['a child, and has a numbered one', ['gone'], ['job-0000000001'], true],
-    ['many children, like an empty queue', Array.from('abcdefghij'), [], true],
-  ])('warns of sequence numbers only if they seem used: the znode has lost %s', async (_, lost, kept, warns) => {
-    for (const name of [...lost, ...kept]) world.znodes.put(`/old/a/${name}`);
-    for (const name of lost) world.znodes.remove(`/old/a/${name}`);
-    const { stderr } = await world.run('mv', ['/old/a', '/new']);
-    expect(stderr).toMatch(warns ? /^Warning: Without --keep-counters.*\n$/ : /^$/);
-  });
-
-  it('warns of the quotas and sequence counters that stay behind', async () => {
+  it('warns of the quotas that stay behind', async () => {
     await world.run('quota:set', ['/old/b', '--count', '9']);
     world.znodes.remove('/old/a');
     const { document } = await world.json('mv', ['/old', '/new']);
-    expect(document).toMatchObject({ quotas: ['/old/b'], resetCounters: ['/old'] });
+    expect(document).toMatchObject({ quotas: ['/old/b'], resetCounters: [] });
   });
 });
 
@@ -87,7 +75,7 @@ describe('a move that is too large for one transaction', () => {
     const move = async (): Promise<void> => {
       const session = await openFakeSession(world.znodes);
       const { signal } = new AbortController();
-      const request = { from: '/old', to: '/new', parents: false, keepCounters: false, signal };
+      const request = { from: '/old', to: '/new', parents: false, signal };
       const plan = await planMove(session, { open: () => Promise.resolve(session) }, request);
       await applyMove(session, plan, { signal });
     };
@@ -144,7 +132,7 @@ describe('a move that is too large for one transaction', () => {
   it.each([
     [false, []],
     [true, ['/old']],
-  ])('warns of a counter in a second run only if that of the copy is lower: %s', async (isLower, resetCounters) => {
+  ])('reports a counter in a second run only if that of the copy is lower: %s', async (isLower, resetCounters) => {
     if (isLower) {
       world.znodes.put('/old/gone');
       world.znodes.remove('/old/gone');
@@ -152,9 +140,10 @@ describe('a move that is too large for one transaction', () => {
     before('delete', () => {
       throw new Error('stopped');
     });
-    await world.run('mv', ['/old', '/new', '--yes']);
+    const argv = ['/old', '/new', '--yes', '--no-keep-counters'];
+    await world.run('mv', argv);
     world.znodes.remove('/old/a');
-    expect((await world.json('mv', ['/old', '/new', '--yes'])).document).toMatchObject({ nodes: 3, resetCounters });
+    expect((await world.json('mv', argv)).document).toMatchObject({ nodes: 3, resetCounters });
   });
 
   it('removes nothing if the copy differs from the source', async () => {

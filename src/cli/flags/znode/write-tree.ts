@@ -10,8 +10,8 @@ const MODES = ['create', 'overwrite', 'mirror'] as const satisfies readonly Writ
 
 export const counterFlags = advanced({
   'keep-counters': boolean({
-    summary:
-      'Raise sequence counters to their values in the source, so that no number is used twice. This triggers watches.',
+    allowNo: true,
+    summary: 'Raise the sequence counters of existing parents too, or of none. [default: of new parents]',
   }),
   'counter-limit': integer({
     summary: 'Do not raise a sequence counter that is more than N too low.',
@@ -22,14 +22,16 @@ export const counterFlags = advanced({
 });
 
 export interface CounterFlagValues {
-  readonly 'keep-counters': boolean;
+  readonly 'keep-counters': boolean | undefined;
   readonly 'counter-limit': number;
 }
 
-export type CounterOptions = Pick<WriteTreeOptions, 'counters' | 'counterLimit'>;
+export type CounterOptions = Required<Pick<WriteTreeOptions, 'counters' | 'counterLimit'>>;
 
 export function counterOptions(flags: CounterFlagValues): CounterOptions {
-  return { counters: flags['keep-counters'] ? 'all' : undefined, counterLimit: flags['counter-limit'] };
+  const { 'keep-counters': keepsCounters, 'counter-limit': counterLimit } = flags;
+  if (keepsCounters === undefined) return { counters: 'created', counterLimit };
+  return { counters: keepsCounters ? 'all' : 'none', counterLimit };
 }
 
 export const writeTreeFlags = {
