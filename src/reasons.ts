@@ -97,6 +97,7 @@ type DataReason =
   | 'newer-format'
   | 'invalid-export'
   | 'other-kind'
+  | 'too-deep'
   | 'vanished'
   | 'unloadable'
   | 'out-of-memory'

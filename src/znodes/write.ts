@@ -1,6 +1,6 @@
 /** Writes the data of a single node. */
 import { hasReason, ZkdError } from '../errors.js';
-import { parentPath, requestSize, requestTooLargeError, type Stat, type ZooKeeperSession } from '../zookeeper/index.js';
+import { checkDepth, parentPath, requestSize, requestTooLargeError, type Stat, type ZooKeeperSession } from '../zookeeper/index.js';
 import { createParents, findCreationRisks, parentMissingError } from './create.js';
 import { readStat } from './tree/removal-guard.js';
 import { checkVersion } from './tree/revision.js';
@@ -78,6 +78,7 @@ export async function previewWrite(
     return { path, created: false, stat };
   }
   if (!create) throw nodeMissingError(path, version);
+  checkDepth(path, session.chroot);
   const parent = parents ? await readNearestAncestor(session, path) : await readStat(session, parentPath(path) ?? '/');
   if (parent === null) throw parentMissingError(path, '--parents');
   if (parent !== 'denied' && parent.kind === 'ephemeral') {

@@ -10,6 +10,7 @@ import { isWithin } from '../../src/znodes/index.js';
 import type * as port from '../../src/zookeeper/port.js';
 import { digestId } from '../../src/zookeeper/index.js';
 import { sessionError, type FailedWriteOutcome, type ZnodeOperation } from '../../src/zookeeper/errors.js';
+import { checkDepth } from '../../src/zookeeper/depth-limit.js';
 import { checkPath } from '../../src/zookeeper/paths.js';
 import {
   checkAcl,
@@ -337,6 +338,7 @@ class FakeSession implements port.ZooKeeperSession {
     return this.#request('create', path, (full, tree) => {
       const operation = { verb: VERBS.create, path };
       checkTtl(options);
+      checkDepth(path, this.chroot);
       checkSize(operation, requestSize(full, data));
       if (options.acl) checkAcl(operation, options.acl, this);
       return tree.create(full, data, options, this.#caller).slice(this.#chroot.length);
@@ -345,6 +347,7 @@ class FakeSession implements port.ZooKeeperSession {
 
   createWithStat(path: string, data: Uint8Array): Promise<port.Stat> {
     return this.#request('createWithStat', path, (full, tree) => {
+      checkDepth(path, this.chroot);
       checkSize({ verb: VERBS.createWithStat, path }, requestSize(full, data));
       return this.#stat(tree.create(full, data, {}, this.#caller));
     });
@@ -413,7 +416,7 @@ class FakeSession implements port.ZooKeeperSession {
     const [first] = steps;
     if (!first) return;
     await this.#request('transact', first.path, (_full, tree) => {
-      checkSteps(steps, this);
+      checkSteps(steps, this, this.chroot);
       checkSize({ verb: first.kind, path: first.path }, transactionSize(steps, this.#chroot));
       let failedStep = first;
       const stepsOnServer = new Map(steps.map((step) => [{ ...step, path: `${this.#chroot}${step.path}` }, step]));
@@ -590,7 +593,7 @@ class FakeSession implements port.ZooKeeperSession {
 
   /** Rewrites an error of the tree with the request's verb, and with the path relative to the chroot. */
   #translateError(error: unknown, method: FakeMethod, full: string, path: string): unknown {
-    if (!(error instanceof ZkdError)) return error;
+    if (!(error instanceof ZkdError) || error.code === 'refused') return error;
     const { reason, path: named, outcome } = error.details;
     if (outcome !== undefined || typeof reason !== 'string' || typeof named !== 'string' || !named.startsWith(full))
       return error;

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { messageOf, ZkdError } from '../../errors.js';
 import { MIB } from '../../runtime/bytes.js';
-import { joinPath, NULL_DATA, OPEN_ACL, requestSize, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { checkDepth, joinPath, NULL_DATA, OPEN_ACL, requestSize, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { ExposureCheck, type ImportPlan } from '../transfer/exposure-check.js';
 import { EMPTY_OR_NULL } from '../transfer/record-format.js';
 import { reservedPathError } from '../transfer/write-tree-errors.js';
@@ -46,6 +46,7 @@ export async function checkFolderFits(
   for (const { path, file } of entries) {
     const targetPath = absolutePath(target, path);
     if (isReserved(targetPath, session)) throw reservedPathError(targetPath);
+    checkDepth(targetPath, session.chroot);
     const overhead = requestSize(joinPath(session.chroot ?? '/', targetPath), NULL_DATA);
     if (file) files.push({ file, requestBytes: overhead + file.size });
   }

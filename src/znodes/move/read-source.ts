@@ -2,6 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import {
+  checkDepth,
   isUnmaskedAcl,
   MAX_TRANSACTION_BYTES,
   readNextSequence,
@@ -57,6 +58,8 @@ export async function readSource(
   for await (const { path, stat, data, acl } of walk(session, from, { withData: true, withAcl: true, signal })) {
     if (!stat || !data || !acl) throw accessDeniedError('reading the data', path);
     if (stat.kind === 'ephemeral') throw ephemeralError(from, path);
+    const target = absolutePath(to, relativePath(from, path));
+    checkDepth(target, session.chroot);
     // A copy of a masked ACL would lock everybody out.
     if (!isUnmaskedAcl(acl)) throw accessDeniedError('reading all of the ACL', path);
     if (stat.numChildren > 0) {
@@ -75,7 +78,6 @@ export async function readSource(
     if (parent) parent.hasSequentialChildren ||= isSequentialChild(path, parent.nextSequence);
     bytes += data.length;
     if (stepBytes > MAX_TRANSACTION_BYTES) continue;
-    const target = absolutePath(to, relativePath(from, path));
     const create: TransactionStep = { kind: 'create', path: target, data, acl: finalAclOf(acl) };
     const remove: TransactionStep = { kind: 'delete', path, version: stat.version };
     creates.push(create);

@@ -3,6 +3,7 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import {
+  checkDepth,
   joinPath,
   OPEN_ACL,
   parentPath,
@@ -61,6 +62,7 @@ export async function planQuotaUpdate(store: QuotaStore, path: string, changes: 
   const limitsPath = limitsPathOf(serverPath);
   const usagePath = usagePathOf(serverPath);
   const stored = await unlessMissing(session.get(limitsPath));
+  if (!stored) checkDepth(limitsPath, null);
   const hasUsage = (await session.exists(usagePath)) !== null;
   const fields = withLimits(stored ? parseQuotaFields(stored.data, limitsPath) : NO_LIMITS, changes);
   const data = formatQuotaFields(fields);

@@ -2,7 +2,7 @@
 import type { WriteKind } from '../../applications/index.js';
 import { hasCode } from '../../errors.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
-import { OPEN_ACL, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { checkDepth, OPEN_ACL, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Scratch } from '../spool/scratch.js';
 import { Spool } from '../spool/spool.js';
 import { ApplicationCheck } from '../tree/application-check.js';
@@ -108,6 +108,7 @@ export async function planWrites(
   const versions = new VersionPlan(undo);
   let nodes = 0;
   for await (const node of compare((path, kinds) => undo.addRestored(path, kinds))) {
+    if (node.difference?.kind === 'missing') checkDepth(node.path, session.chroot);
     plan.add(node);
     versions.add(node);
     noteUndo(undo, node, prune);

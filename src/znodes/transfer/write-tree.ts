@@ -6,6 +6,7 @@ import { isAtomicTree } from '../../applications/index.js';
 import { mayBeDone } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import {
+  checkDepth,
   isWorldReadable,
   OPEN_ACL,
   parentPath,
@@ -183,7 +184,10 @@ class TreeWriter {
   /** Starts the write of each record. If a record cannot be read, those before it are still written. */
   async #writeRecords(source: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
     const { ephemerals = false, mode, plan, excluded, signal } = this.#options;
-    const records = lookAhead(source, { raisesCounters: this.#counterScope !== 'none', ephemerals });
+    const check = ({ path, planned }: PlannedRecord): void => {
+      if (!planned) checkDepth(absolutePath(this.#target, path), this.#session.chroot);
+    };
+    const records = lookAhead(source, { raisesCounters: this.#counterScope !== 'none', ephemerals, check });
     const mirror = { session: this.#session, target: this.#target, extras: this.#extras, excluded, signal };
     const toWrite = mode === 'mirror' ? collectExtras(records, mirror) : records;
     try {

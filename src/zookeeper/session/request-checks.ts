@@ -1,6 +1,7 @@
 /** Rejects requests that the client library or the server would misinterpret. Pure. */
 import { ZkdError } from '../../errors.js';
 import type { AclEntry, CreateOptions, TransactionStep, ZooKeeperSession } from '../port.js';
+import { checkDepth } from '../depth-limit.js';
 import { sessionError, type ZnodeOperation } from '../errors.js';
 import { checkPath } from '../paths.js';
 
@@ -55,10 +56,11 @@ export const transactionSize = (steps: readonly TransactionStep[], chroot: strin
 /** The identity that the ACL scheme `auth` would refer to. */
 type Identity = Pick<ZooKeeperSession, 'hasCredentials' | 'isSuperUser'>;
 
-/** Throws `usage` if a step has an invalid path, version or ACL. */
-export function checkSteps(steps: readonly TransactionStep[], identity: Identity): void {
+/** Throws `usage` if a step has an invalid path, version or ACL, and `refused` if a new znode is too deep. */
+export function checkSteps(steps: readonly TransactionStep[], identity: Identity, chroot: string | null): void {
   for (const step of steps) {
     checkPath(step.path);
+    if (step.kind === 'create') checkDepth(step.path, chroot);
     if (step.kind === 'create') checkAcl({ verb: step.kind, path: step.path }, step.acl, identity);
     else toVersionNumber(step.version);
   }

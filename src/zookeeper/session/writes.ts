@@ -3,6 +3,7 @@ import { formatList } from '../../runtime/text/plural.js';
 import { hasReason, isUnavailable } from '../../errors.js';
 import { isOpenAcl } from '../acl.js';
 import type { WithStat } from '../client.js';
+import { checkDepth } from '../depth-limit.js';
 import { codeError, sessionError, type ZnodeOperation } from '../errors.js';
 import {
   lookUpCreate,
@@ -101,6 +102,7 @@ export class Writes {
 
   async create(operation: ZnodeOperation, deadline: number, data: Uint8Array, options: CreateOptions): Promise<string> {
     checkTtl(options);
+    checkDepth(operation.path, this.#options.chroot);
     const sizeCheck = this.#checkUnusualSize(operation, this.#sizeOf(operation, data));
     if (sizeCheck) await sizeCheck;
     const { acl } = options;
@@ -125,6 +127,7 @@ export class Writes {
   }
 
   async createWithStat(operation: ZnodeOperation, deadline: number, data: Uint8Array): Promise<Stat> {
+    checkDepth(operation.path, this.#options.chroot);
     const sizeCheck = this.#checkUnusualSize(operation, this.#sizeOf(operation, data));
     if (sizeCheck) await sizeCheck;
     const bytes = asBuffer(data);
@@ -171,7 +174,7 @@ export class Writes {
   }
 
   async transact(first: TransactionStep, steps: readonly TransactionStep[], deadline: number): Promise<void> {
-    checkSteps(steps, this);
+    checkSteps(steps, this, this.#options.chroot);
     const operation = { verb: first.kind, path: first.path };
     const size = transactionSize(steps, this.#options.chroot ?? '');
     const sizeCheck = this.#checkUnusualSize(operation, size);
