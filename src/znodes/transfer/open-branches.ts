@@ -28,7 +28,10 @@ export class Branch {
   children = 0;
   createdChildren = 0;
   hasFailedChild = false;
-  /** Always false for a parent above the tree, because its children have their numbers from elsewhere. */
+  /**
+   * Whether the source's counter shows that a child is sequential. A name alone may end with other digits. It is false
+   * for a parent above the tree, whose new child may have its number from elsewhere.
+   */
   hasSequentialChildren = false;
   /** The number of events to wait for: the znode's own write, the last record of its subtree, and each open child. */
   pendingCount = 2;
@@ -129,7 +132,7 @@ export class OpenBranches {
       else if (outcome !== 'omitted') parent.children += 1;
       if (outcome === 'created') parent.createdChildren += 1;
       if (outcome !== 'omitted' && parent.source.kind)
-        parent.hasSequentialChildren ||= isSequentialChild(branch.path, parent.nextSequence);
+        parent.hasSequentialChildren ||= isSequentialChild(branch.path, parent.source.nextSequence ?? 0);
     }
     this.#release(branch);
   }

@@ -58,14 +58,23 @@ async function takeNumber(parent: string): Promise<number> {
 
 const aclOf = async (path: string): Promise<unknown> => (await kazoo.read([path]))[0]?.acl;
 
-it('a copy warns of an empty parent with a used counter, and continues its numbers with --keep-counters', async () => {
+it('a copy continues the numbers of an empty parent, and an existing one needs --keep-counters', async () => {
   await createUsedParent('/blocks', 2);
-  const copy = ['znode', 'cp', '/blocks', '/blocks-copy'];
-  expect((await zkd(copy, { env })).stderr).toContain('"/blocks-copy" (next number 0, was 2000). To raise');
-  const { stderr } = await zkd([...copy, '--keep-counters', '--dry-run'], { env });
-  expect(stderr).toContain('Would raise the sequence counter of "/blocks-copy" from 0 to 2000');
-  expect(await succeed([...copy, '--keep-counters'], { env })).toMatchObject({ counters: { raised: 1 } });
+  await succeed(['znode', 'cp', '/blocks', '/blocks-copy'], { env });
   expect(await takeNumber('/blocks-copy')).toBe(2000);
+  await session.create('/existing', EMPTY);
+  const copy = ['znode', 'cp', '/blocks', '/existing'];
+  expect((await zkd(copy, { env })).stderr).toContain('"/existing" (next number 0, was 2000). To raise');
+  const { stderr } = await zkd([...copy, '--keep-counters', '--dry-run'], { env });
+  expect(stderr).toContain('Would raise the sequence counter of "/existing" from 0 to 2000');
+  expect(await succeed([...copy, '--keep-counters'], { env })).toMatchObject({ counters: { raised: 1 } });
+  expect(await takeNumber('/existing')).toBe(2000);
+});
+
+it('a move keeps a counter within its one transaction', async () => {
+  await createUsedParent('/ids', 5);
+  expect(await succeed(['znode', 'mv', '/ids', '/moved-ids'], { env })).toMatchObject({ atomic: true });
+  expect(await takeNumber('/moved-ids')).toBe(5000);
 });
 
 it('a restore that was killed while it raised a counter is finished by the same command', async () => {
@@ -104,7 +113,7 @@ async function expectImportBelowReadOnlyParent(root: string, more: Record<string
   const copy = `${root}-copy`;
   for (const args of [
     ['export', root, file],
-    ['import', file, copy, '--keep-counters'],
+    ['import', file, copy],
     ['diff', root, copy],
   ])
     expect(await startZkd(['znode', ...args], options)).toMatchObject({ exitCode: 0 });

@@ -115,18 +115,18 @@ describe('sequence counters', () => {
     source.tree.setCreations('/app/queue', 20);
   });
 
-  it('are reported by an import, also for an empty parent, but not for ordinary ones', async () => {
+  it('are raised by an import, also for an empty parent, but not for ordinary ones', async () => {
     expect((await imported()).counters.parents).toEqual([
-      { path: '/app/empty', found: 0, expected: 2500, outcome: 'skipped' },
-      { path: '/app/queue', found: 1, expected: 20, outcome: 'skipped' },
+      { path: '/app/empty', found: 0, expected: 2500, outcome: 'raised' },
+      { path: '/app/queue', found: 1, expected: 20, outcome: 'raised' },
     ]);
-    expect(target.requests.filter(({ method }) => method === 'exists' || method === 'setAcl')).toHaveLength(2);
+    expect(target.requests.filter(({ method }) => method === 'setAcl')).toHaveLength(2);
   });
 
   it('are raised on request, also in an existing copy, as the dry run predicts', async () => {
     const preview = await imported({ counters: 'all', dryRun: true });
     expect(target.tree.zxid).toBe(new FakeZooKeeper().tree.zxid);
-    await imported();
+    await imported({ counters: 'none' });
     expect((await imported({ counters: 'all' })).counters).toEqual(preview.counters);
     expect(stateOf(target)).toEqual(stateOf(source));
   });
@@ -136,6 +136,12 @@ describe('sequence counters', () => {
     await copyTree(from, { session: await connect(target), path: '/app' }, { mode: 'create', counters: 'all' });
     expect(stateOf(target)).toEqual(stateOf(source));
     expect(['/app', '/app/plain'].map((path) => target.tree.stat(path)?.aversion)).toEqual([0, 0]);
+  });
+
+  it('are copied for a missing parent that has the same path in the source', async () => {
+    const path = '/app/queue/n-0000000007';
+    await copyTree({ session: await connect(source), path }, { session: await connect(target), path }, { mode: 'create' });
+    expect(counterOf('/app/queue')).toBe(20);
   });
 
   it('follow the highest numbered child in a file that does not have them', async () => {
@@ -262,10 +268,10 @@ describe('a parent whose ACL forbids creating children', () => {
     source.put('/app/a/ttl', { mode: 'ttl', ttlMs: 60_000 });
     target.tree.supportsTtl = false;
     const unfinished: string[] = [];
-    await failureOf(imported({ onUnfinished: (paths) => unfinished.push(...paths) }));
+    await failureOf(imported({ counters: 'none', onUnfinished: (paths) => unfinished.push(...paths) }));
     expect(unfinished).toEqual(['/app', '/app/a']);
     target.tree.supportsTtl = true;
-    await imported();
+    await imported({ counters: 'none' });
     expect(stateOf(target)).toEqual(stateOf(source));
   });
 });

@@ -292,7 +292,9 @@ describe('import', () => {
     expect([half > 2000, half < 4000]).toEqual([true, true]);
     expect(await imported(session, text, '/to')).toMatchObject({
       created: 6008 - half - 1,
-      unchanged: half + 1,
+      // The large parent has lost its temporary ACL.
+      changed: 1,
+      unchanged: half,
       kept: 0,
     });
     expect(server.maxInFlight).toBe(64);

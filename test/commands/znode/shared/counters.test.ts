@@ -27,7 +27,7 @@ const counters = (): number[] => [counterOf('/new/empty'), counterOf('/new/queue
 async function transfer(command: string, ...flags: string[]): Promise<RunResult> {
   if (command !== 'import') return world.run(command, ['/app', '/new', ...flags]);
   const { stdout } = await world.run('export', ['/app']);
-  return world.run('import', ['-', '/new', ...flags], { stdin: stdout });
+  return world.run('import', ['-', '/new', ...flags], { input: stdout });
 }
 
 describe.each(['cp', 'import', 'mv'])('znode %s', (command) => {
@@ -73,4 +73,9 @@ it('a move whose counters do not fit into one transaction needs a confirmation',
   expect(await transfer('mv')).toMatchObject({ exitCode: 2 });
   expect((await transfer('mv', '--yes')).stdout).toContain('not atomic, because sequence counters');
   expect(counters()).toEqual([15_020, 10]);
+});
+
+it('a name that only looks sequential does not fail a copy', async () => {
+  world.znodes.putAll(['/users/id-0000000500', '/new']);
+  expect(await world.run('cp', ['/users', '/new'])).toMatchObject({ exitCode: 0 });
 });

@@ -147,11 +147,11 @@ const CASES: Readonly<Record<string, Case>> = {
     problems: [/is ephemeral/],
     uiRejects: 'refused',
   },
-  'a copy of a queue': warned((tree) => {
+  'a copy of a queue': harmless((tree) => {
     for (const number of [0, 1]) tree.put(`/app/queue/n-000000000${number}`, '');
     tree.remove('/app/queue/n-0000000000');
     return copy('/app/queue', '/copy');
-  }, /numbers that were already used/),
+  }),
 
   'a move of a closed tree': harmless(after(closeVault, move('/app/vault', '/moved'))),
   'a move out of a closed parent': exposing(after(closeVault, move('/app/vault/key', '/moved'))),
