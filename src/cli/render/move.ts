@@ -13,11 +13,12 @@ const REASONS: Readonly<Record<StepwiseReason, string>> = {
 export const MOVE_LIMITS =
   'The znodes get new times and versions, container and TTL znodes become persistent, and watches stay at the old paths.';
 
-export function describeMoveSteps({ from, to, nodes, reason, parents }: MovePreview): string[] {
+export function describeMoveSteps({ from, to, nodes, reason, parents, quotas }: MovePreview): string[] {
   const parentSteps = parents.map((path) => `create the parent ${path}, open to everybody`);
+  const quotaSteps = (quotas ?? []).map((path) => `move the quota of ${path}`);
   const count = formatNodeCount(nodes);
-  if (reason === null) return [...parentSteps, `move ${from} to ${to} in one transaction (${count})`];
-  return [...parentSteps, `copy ${from} to ${to} (${count})`, 'verify the copy', `remove ${from}`];
+  if (reason === null) return [...parentSteps, `move ${from} to ${to} in one transaction (${count})`, ...quotaSteps];
+  return [...parentSteps, `copy ${from} to ${to} (${count})`, 'verify the copy', `remove ${from}`, ...quotaSteps];
 }
 
 export function describeAtomicity({ reason }: MovePreview): string {

@@ -62,9 +62,8 @@ export function describeRisk(risk: Risk, flags: readonly string[] = []): Suggest
       return `Znode "${risk.path}" is ephemeral, so it is not copied`;
     case 'reset-counters':
       return `These sequence counters will be lower after the move: ${listPaths(risk.paths)}. To keep them, add --keep-counters and a sufficient --counter-limit`;
-    case 'left-quotas':
-      if (risk.paths === null) return 'zkd may not read the quotas. If the tree has one, it stays at the old path';
-      return `These quotas stay at their old paths: ${listPaths(risk.paths)}`;
+    case 'unreadable-quotas':
+      return 'zkd may not read the quotas. If the tree has one, it stays at the old path';
     case 'reset-versions':
       return (
         `The restore resets the version of ${formatNodeCount(risk.count)}. "${risk.path}" had version ${risk.version}. ` +

@@ -27,7 +27,7 @@ export default class ZnodeMv extends SessionCommand<MvResult> {
   ];
   static override changes = true;
   static override summary = 'Move or rename a tree.';
-  static override description = `Moves FROM and its descendants to TO, with their data, ACLs and sequence counters. Versions and times are reset, and container and TTL znodes become persistent. A tree with ephemeral znodes cannot be moved.
+  static override description = `Moves FROM and its descendants to TO, with their data, ACLs, sequence counters and quotas. Versions and times are reset, and container and TTL znodes become persistent. A tree with ephemeral znodes cannot be moved.
 The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks for confirmation, copies the tree, verifies the copy and removes the original. If that is interrupted, run the command again.`;
   static override examples = [
     { description: 'Rename a znode', command: '<%= config.bin %> znode mv /app/config /app/settings' },

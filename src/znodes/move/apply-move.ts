@@ -42,11 +42,12 @@ async function moveAtomically(
   try {
     await session.transact(steps);
   } catch (error) {
-    if (mayBeDone(error) && (await wasMoved(session, plan))) return;
+    if (mayBeDone(error) && (await wasMoved(session, plan))) return plan.moveQuotas();
     const isConcurrentChange = hasReason(error, 'bad-version', 'not-empty', 'no-node', 'node-exists');
     if (!isConcurrentChange) throw error;
     throw changedMeanwhileError(String((error as ZkdError).details['path']), error);
   }
+  await plan.moveQuotas();
 }
 
 /**
@@ -86,6 +87,7 @@ async function moveStepwise(session: ZooKeeperSession, plan: MovePlan, options: 
     const onRemoved = (removed: number): void => onProgress?.('remove', removed);
     await removeTree(session, preview.from, { signal, planned: revisions, onProgress: onRemoved });
   }
+  await plan.moveQuotas();
   await session.delete(markerPathOf(preview.to));
 }
 

@@ -1,6 +1,5 @@
 /** Finds out how a tree can be moved, without changing anything. */
-import { hasReason, ZkdError } from '../../errors.js';
-import { ignoreError } from '../../runtime/ignore-error.js';
+import { ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import {
   joinPath,
@@ -14,7 +13,7 @@ import {
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
 import { parentMissingError } from '../create.js';
-import { findQuotaPaths, withQuotaStore, type SessionOpener } from '../quota/quota-store.js';
+import type { SessionOpener } from '../quota/quota-store.js';
 import { DEFAULT_COUNTER_LIMIT, type CounterScope } from '../transfer/counters.js';
 import { resumeImporterIdentity } from '../transfer/importer-key.js';
 import { findRemovalDangers } from '../tree/application-check.js';
@@ -27,6 +26,7 @@ import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-p
 import { findMismatches } from './compare-copy.js';
 import { planCounterSteps } from './counter-steps.js';
 import { hasMarker, markerPathOf, type MovePaths } from './marker.js';
+import { planQuotaMove } from './move-quotas.js';
 import { ChildPermissions } from './permissions.js';
 import { readSource, type MoveSource, type UsedCounter } from './read-source.js';
 
@@ -58,7 +58,7 @@ export interface MovePreview extends MovePaths {
   readonly parents: readonly string[];
   /** The znodes whose sequence counters will be lower after the move. */
   readonly resetCounters: readonly string[];
-  /** The znodes that have a quota, which stays at the old path. Null if the quotas may not be read. */
+  /** The znodes that have a quota, which is moved too. Null if the quotas may not be read. */
   readonly quotas: readonly string[] | null;
 }
 
@@ -69,6 +69,7 @@ export interface MovePlan extends CheckedPlan {
   readonly steps: readonly TransactionStep[] | undefined;
   readonly counters: CounterScope;
   readonly counterLimit: number;
+  readonly moveQuotas: () => Promise<void>;
 }
 
 /** What is left of a source that an interrupted move has already removed. */
@@ -132,7 +133,7 @@ export async function planMove(
   const keepsTarget = reason === 'copy' && counters !== 'all';
   const unraised = (keepsTarget ? source.usedCounters : reset).map(({ path }) => path);
   const resetCounters = hasTarget ? await findLowerCounters(session, request, unraised) : unraised;
-  const quotas = await findQuotasWithin(session, connection, from);
+  const { paths: quotas, apply: moveQuotas } = await planQuotaMove(session, connection, request);
   const preview = { from, to, nodes: revisions.size, bytes, atomic, reason, parents, resetCounters, quotas };
   const countersAtRisk = counters === 'none' ? [] : resetCounters;
   const findRisks = async (): Promise<Risk[]> => {
@@ -142,14 +143,14 @@ export async function planMove(
     const dangers = await findRemovalDangers(session, revisions.keys());
     return [...dangers, ...exposure, ...findLosses(countersAtRisk, quotas)];
   };
-  return { preview, revisions, steps: atomic ? steps : undefined, counters, counterLimit, findRisks };
+  return { preview, revisions, steps: atomic ? steps : undefined, counters, counterLimit, moveQuotas, findRisks };
 }
 
 /** Returns what this particular move does not keep. */
 function findLosses(counters: readonly string[], quotas: MovePreview['quotas']): Risk[] {
   const risks: Risk[] = [];
   if (counters.length > 0) risks.push({ kind: 'reset-counters', paths: counters });
-  if (quotas?.length !== 0) risks.push({ kind: 'left-quotas', paths: quotas });
+  if (quotas === null) risks.push({ kind: 'unreadable-quotas' });
   return risks;
 }
 
@@ -232,17 +233,4 @@ async function findParentsToCreate(session: ZooKeeperSession, { to, parents }: M
 async function fitsOneTransaction(session: ZooKeeperSession, steps: readonly TransactionStep[]): Promise<boolean> {
   const size = transactionSize(steps, session.chroot ?? '');
   return size <= MAX_TRANSACTION_BYTES && session.acceptsRequestSize(size);
-}
-
-function findQuotasWithin(
-  session: ZooKeeperSession,
-  connection: SessionOpener,
-  root: string,
-): Promise<string[] | null> {
-  const isDenied = (error: unknown): boolean => hasReason(error, 'no-auth');
-  return withQuotaStore(session, connection, async (store) => {
-    const serverRoot = joinPath(store.chroot, root);
-    const paths = await findQuotaPaths(store.session, serverRoot);
-    return paths.filter((path) => isWithin(serverRoot, path)).map((path) => relativePath(store.chroot, path));
-  }).catch(ignoreError('The quotas are only reported', { only: isDenied, fallback: null }));
 }

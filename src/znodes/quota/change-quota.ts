@@ -49,13 +49,13 @@ export interface QuotaChange {
 /** The servers replace these numbers when the znode is created. */
 const INITIAL_USAGE = Buffer.from('count=0,bytes=0');
 
-/** Plans to set some limits of a quota, and to keep the others. */
-export async function planQuotaUpdate(store: QuotaStore, path: string, changes: LimitChanges): Promise<QuotaChange> {
+/** Plans to set some limits of a quota, and to keep the others. Only `allowsMissing` accepts a missing znode. */
+export async function planQuotaUpdate(store: QuotaStore, path: string, changes: LimitChanges, { allowsMissing = false }: { readonly allowsMissing?: boolean } = {}): Promise<QuotaChange> {
   const { session } = store;
   const serverPath = joinPath(store.chroot, path);
   checkQuotaPath(store, path, serverPath);
   await session.sync('/');
-  if ((await readStat(session, serverPath)) === null)
+  if (!allowsMissing && (await readStat(session, serverPath)) === null)
     throw new ZkdError('not-found', `Znode "${path}" does not exist`, { details: { reason: 'no-node', path } });
   await rejectNesting(store, path, serverPath);
 
@@ -114,7 +114,7 @@ export async function planQuotaRemoval(
   return { serverPath, limits, apply: hasLimits ? update : remove };
 }
 
-function checkQuotaPath({ session }: QuotaStore, path: string, serverPath: string): void {
+export function checkQuotaPath({ session }: QuotaStore, path: string, serverPath: string): void {
   const problem = session.isKeeper ? 'ClickHouse Keeper has no quotas' : findPathProblem(serverPath);
   if (problem === undefined) return;
   throw new ZkdError('refused', `Znode "${path}" cannot have a quota: ${problem}`, {

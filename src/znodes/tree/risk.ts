@@ -41,8 +41,7 @@ export type Risk =
   | { readonly kind: 'target-exists'; readonly path: string }
   | { readonly kind: 'ephemeral-source'; readonly path: string }
   | { readonly kind: 'reset-counters'; readonly paths: readonly string[] }
-  /** `paths` is null if the quotas may not be read. */
-  | { readonly kind: 'left-quotas'; readonly paths: readonly string[] | null }
+  | { readonly kind: 'unreadable-quotas' }
   /** `path` and `version` are those of the highest version. */
   | { readonly kind: 'reset-versions'; readonly count: number; readonly path: string; readonly version: number }
   | { readonly kind: 'incomplete'; readonly message: string };

@@ -53,11 +53,34 @@ describe('a move that fits one transaction', () => {
     expect(paths()).toEqual(expected);
   });
 
-  it('warns of the quotas that stay behind', async () => {
+});
+
+describe('the quota of a moved tree', () => {
+  const quotas = async (): Promise<unknown> => (await world.json('quota:get', ['/'])).document['quotas'];
+
+  it.each(['small', LARGE].map((data) => [data.length, data]))('moves too, with %i bytes', async (_, data) => {
+    createTree(data);
+    await world.run('quota:set', ['/old/b', '--count', '9', '--bytes', '1m']);
+    const { exitCode, document } = await world.json('mv', ['/old', '/new', '--yes']);
+    expect([exitCode, document]).toMatchObject([0, { quotas: ['/old/b'] }]);
+    expect(await quotas()).toMatchObject([{ path: '/new/b', limits: { count: 9, bytes: 2 ** 20 } }]);
+  });
+
+  it('prevents the move if it would be nested, until it is removed', async () => {
+    world.znodes.put('/limited');
+    for (const path of ['/old/b', '/limited']) await world.run('quota:set', [path, '--count', '9']);
+    const { exitCode, stderr } = await world.run('mv', ['/old', '/limited/new', '--yes']);
+    expect([exitCode, stderr]).toEqual([12, expect.stringContaining('zkd znode quota rm /old/b')]);
+    expect(paths()).toEqual(['/limited', ...OLD]);
+    await world.run('quota:rm', ['/old/b', '--yes']);
+    expect(await world.run('mv', ['/old', '/limited/new'])).toMatchObject({ exitCode: 0 });
+  });
+
+  it('makes the move exit with 9 if it cannot be written', async () => {
     await world.run('quota:set', ['/old/b', '--count', '9']);
-    world.znodes.remove('/old/a');
-    const { document } = await world.json('mv', ['/old', '/new']);
-    expect(document).toMatchObject({ quotas: ['/old/b'], resetCounters: [] });
+    world.znodes.failNext('transact', 'no-auth', { path: '/zookeeper/quota/new/b/zookeeper_limits' });
+    expect(await world.run('mv', ['/old', '/new'])).toMatchObject({ exitCode: 9 });
+    expect(await quotas()).toMatchObject([{ path: '/old/b' }]);
   });
 });
 

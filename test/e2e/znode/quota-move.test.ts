@@ -75,3 +75,12 @@ it.each([
   expect((await session.children(root)).children).toEqual(children);
   expect(await session.getAcl(`${root}/${children.join()}`)).toMatchObject({ acl, stat: { numChildren: 1 } });
 });
+
+it('a move takes a quota along, and the server counts the usage at the new path', async () => {
+  for (const path of ['/limited', '/limited/child']) await session.create(path, DATA);
+  await succeed(['znode', 'quota', 'set', '/limited', '--count', '5'], { env });
+  await succeed(['znode', 'mv', '/limited', '/renamed'], { env });
+  expect(await succeed(['znode', 'quota', 'get', '/'], { env })).toMatchObject({
+    quotas: [{ path: '/renamed', limits: { count: 5 }, usage: { count: 2, bytes: 8 } }],
+  });
+});
