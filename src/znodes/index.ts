@@ -3,6 +3,7 @@ export { planCopy } from './transfer/copy.js';
 export { diffTrees, type Difference } from './transfer/diff.js';
 export { checkSameNode, editNode, type EditResult } from './edit.js';
 export { exportTree, type ExportResult } from './transfer/export.js';
+export { mayBeComplete } from './transfer/earlier-export.js';
 export { findNodes, type FindQuery, type FoundNode } from './tree/find.js';
 export { holdNode } from './hold.js';
 export type { CheckedWriteOptions } from './transfer/exposure-check.js';

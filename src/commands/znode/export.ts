@@ -9,7 +9,7 @@ import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { checkReplaceable, isFolderError, replaceFile, type ReplaceOptions } from '../../runtime/replace-file.js';
 import { formatCount } from '../../runtime/text/plural.js';
-import { exportTree, planFolderExport, type ExportResult, type FolderExportResult } from '../../znodes/index.js';
+import { exportTree, mayBeComplete, planFolderExport, type ExportResult, type FolderExportResult } from '../../znodes/index.js';
 
 interface ExportCommandResult extends ExportResult {
   readonly file: string | null;
@@ -154,10 +154,11 @@ An export is not a snapshot: it may or may not include changes that are made whi
       },
       apply: async () => {
         const result = await replaceFile(file, replacement, (write) =>
-          exportTo(write).catch((error: unknown) => {
-            // After a partial failure, the file keeps the znodes that could be read.
-            if (hasCode(error, 'partial')) return error as ZkdError;
-            throw error;
+          exportTo(write).catch(async (error: unknown) => {
+            if (!(error instanceof ZkdError) || !hasCode(error, 'partial')) throw error;
+            if (await mayBeComplete(file)) throw keptFileError(file, error);
+            // The file gets the znodes that could be read.
+            return error;
           }),
         );
         if (result instanceof ZkdError) throw result;
@@ -165,6 +166,13 @@ An export is not a snapshot: it may or may not include changes that are made whi
       },
     });
   }
+}
+
+function keptFileError(file: string, error: ZkdError): ZkdError {
+  return error.with({
+    message: `${error.message}. "${file}" was not replaced`,
+    suggestions: [...error.suggestions, 'To save the znodes that can be read, export to a new file'],
+  });
 }
 
 function writeError(file: string, error: unknown, step: 'open' | 'write'): ZkdError {

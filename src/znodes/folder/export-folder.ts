@@ -4,11 +4,12 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { hasSystemCode, messageOf, ZkdError } from '../../errors.js';
 import { checkCreatable } from '../../runtime/check-writable.js';
 import { createFolders } from '../../runtime/folders.js';
-import { checkPath, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { accessDeniedError, Failures } from '../tree/failures.js';
-import { isReserved, isWithin, relativePath } from '../tree/tree-path.js';
+import { checkPath, nodeName, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { accessDeniedError, Failures, MAX_LISTED_FAILURES, type NodeFailure } from '../tree/failures.js';
+import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
 import { walk, type WalkedNode } from '../tree/walk.js';
 import { FileConflict, FolderWriter, type FileAction, type FolderWriterOptions } from './folder-writer.js';
+import { isHidden } from './layout.js';
 
 export interface FolderExportRequest {
   readonly root: string;
@@ -27,7 +28,7 @@ export interface FolderExportResult {
 }
 
 export interface FolderExportPlan {
-  /** The existing files that have other content, relative to the folder. */
+  /** The existing files that have other content, relative to the folder. An incomplete export replaces none. */
   readonly overwrites: readonly string[];
   /** Returns the expected result, or rejects as the export would. */
   preview(): FolderExportResult;
@@ -49,6 +50,8 @@ export async function planFolderExport(
     return true;
   };
   const planned = await writeFolder(session, resolved, { dryRun: true, mayOverwrite: addOverwrite });
+  // Otherwise a complete export of an earlier run would become a mixture of two states.
+  if (planned.failures.count > 0) overwrites.clear();
   return {
     overwrites: [...overwrites],
     preview: () => finish(planned),
@@ -78,11 +81,18 @@ async function resolveFolder(folder: string): Promise<string> {
 interface FolderExportOutcome {
   readonly result: FolderExportResult;
   readonly failures: Failures;
+  /** The znodes that an import of the folder would omit or add. */
+  readonly differences: readonly NodeFailure[];
 }
 
-function finish({ result, failures }: FolderExportOutcome): FolderExportResult {
+function finish({ result, failures, differences }: FolderExportOutcome): FolderExportResult {
   failures.throwIfAny('exported', result.nodes, { ...result });
-  return result;
+  const [first] = differences;
+  if (!first) return result;
+  throw new ZkdError('partial', `The folder would not import as the same tree. ${first.message}`, {
+    details: { ...result, failedCount: differences.length, failed: differences.slice(0, MAX_LISTED_FAILURES) },
+    suggestions: ['For an exact copy, export to a file'],
+  });
 }
 
 async function writeFolder(
@@ -93,6 +103,7 @@ async function writeFolder(
   const files = { created: 0, overwritten: 0, unchanged: 0 };
   const result = { root, nodes: 0, bytes: 0, files };
   const failures = new Failures();
+  const differences: NodeFailure[] = [];
   const onFile = (action: FileAction): void => {
     files[action] += 1;
   };
@@ -109,10 +120,16 @@ async function writeFolder(
       if (!isBelowFailure) lastFailed = path;
       continue;
     }
+    if (path !== root && isHidden(nodeName(path)))
+      differences.push({ path, message: `An import skips "${path}", because its name starts with a dot` });
     result.nodes += 1;
     result.bytes += node.data?.length ?? 0;
   }
-  return { result, failures };
+  for (const file of writer.extras) {
+    const message = `"${file}" belongs to no znode: remove it, or export to a new folder`;
+    differences.push({ path: absolutePath(root, `/${file}`), message });
+  }
+  return { result, failures, differences };
 }
 
 /** Writes one znode. Returns the error if that fails for a reason that does not concern the other znodes. */

@@ -1,13 +1,13 @@
 /** Writes znodes into a folder. It follows no symbolic link there, and only the owner can read new files. */
 import { createHash } from 'node:crypto';
 import type { BigIntStats } from 'node:fs';
-import { lstat, mkdir, readFile } from 'node:fs/promises';
+import { lstat, mkdir, readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { hasSystemCode, messageOf, ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { replaceFile } from '../../runtime/replace-file.js';
 import { nodeName } from '../../zookeeper/index.js';
-import { DATA_FILE, isInFolder } from './layout.js';
+import { DATA_FILE, isHidden, isInFolder } from './layout.js';
 
 export type FileAction = 'created' | 'overwritten' | 'unchanged';
 
@@ -39,11 +39,18 @@ export class FolderWriter {
   readonly #options: FolderWriterOptions;
   /** The written files, by a form of their path in which case and Unicode normalisation do not matter. */
   readonly #written = new Map<string, string>();
+  /** The entries of existing folders for which there was no znode so far. */
+  readonly #extras = new Set<string>();
 
   /** `root` must be free of symbolic links. */
   constructor(root: string, options: FolderWriterOptions) {
     this.#root = root;
     this.#options = options;
+  }
+
+  /** The files and folders that an import would add to the written znodes, relative to the folder. */
+  get extras(): string[] {
+    return [...this.#extras].sort();
   }
 
   /** Writes a znode, after its parent. Rejects with a {@link FileConflict} if the folder cannot hold it. */
@@ -63,15 +70,23 @@ export class FolderWriter {
   async #write({ path, data, hasChildren }: ExportedNode): Promise<void> {
     checkName(nodeName(path));
     const file = path.slice(1);
+    this.#extras.delete(file);
     const existing = await this.#inspect(file);
     const isFolder = path === '/' || hasChildren || existing?.isDirectory() === true;
     if (!isFolder) return this.#writeFile(file, data, existing);
     if (existing && !existing.isDirectory()) throw inTheWayError(file, existing);
     if (!existing && !this.#options.dryRun) await mkdir(join(this.#root, file), { mode: 0o700 });
+    if (existing) await this.#addExtras(file);
     const dataFile = join(file, DATA_FILE);
     const existingData = await this.#inspect(dataFile);
     // The data file of an earlier export must not keep data that the znode no longer has.
     if (data.length > 0 || existingData) await this.#writeFile(dataFile, data, existingData);
+  }
+
+  async #addExtras(folder: string): Promise<void> {
+    for (const name of await readdir(join(this.#root, folder))) {
+      if (name !== DATA_FILE && !isHidden(name)) this.#extras.add(join(folder, name));
+    }
   }
 
   /** Returns what exists at a path. Rejects if that is the file of another znode, whose name is only similar. */
@@ -100,7 +115,7 @@ export class FolderWriter {
         onFile('unchanged');
         return;
       }
-      if (!mayOverwrite(file)) throw new FileConflict(`"${file}" has other content, and was not in the plan`);
+      if (!mayOverwrite(file)) throw new FileConflict(`"${file}" has other content, and the plan does not replace it`);
     }
     if (!dryRun) {
       const temporaryPathOf = (resolved: string): string => this.#temporaryPathOf(resolved);

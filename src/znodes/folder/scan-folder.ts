@@ -5,7 +5,7 @@ import { hasSystemCode, messageOf, ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { checkPath, joinPath } from '../../zookeeper/index.js';
-import { DATA_FILE, isInFolder } from './layout.js';
+import { DATA_FILE, isHidden, isInFolder } from './layout.js';
 
 export interface DataFile {
   /** The path that messages show. */
@@ -89,7 +89,7 @@ class Scanner {
     this.entries.push({ path, file });
     for (const name of names) {
       const childPath = joinPath(path, name);
-      if (name.startsWith('.')) this.hidden.push(childPath);
+      if (isHidden(name)) this.hidden.push(childPath);
       else if (name !== DATA_FILE) await this.visit(join(folder, name), childPath, [...ancestors, realPath]);
     }
   }

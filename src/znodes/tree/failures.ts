@@ -9,7 +9,7 @@ export interface NodeFailure {
 }
 
 /** Maximum number of failures that are listed; the others are only counted. */
-const MAX_LISTED_FAILURES = 1000;
+export const MAX_LISTED_FAILURES = 1000;
 /** Maximum number of paths in the message about an outdated plan. */
 const MAX_PATHS_IN_MESSAGE = 20;
 

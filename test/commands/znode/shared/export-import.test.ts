@@ -82,6 +82,19 @@ describe('znode export and import', () => {
     expect(await readFile(file, 'utf8')).not.toContain('hidden');
   });
 
+  it('replace an incomplete export with another one, but never a complete one', async () => {
+    const [complete, incomplete] = [join(folder, 'complete.jsonl'), join(folder, 'incomplete.jsonl')];
+    await world.run('export', ['/app', complete]);
+    const earlier = await readFile(complete, 'utf8');
+    world.znodes.put('/app/secret', { data: 'hidden', acl: [...SECRET] });
+    await world.run('export', ['/app', incomplete]);
+    world.znodes.put('/app/newer');
+    for (const file of [complete, incomplete])
+      expect(await world.run('export', ['/app', file])).toMatchObject({ exitCode: 9 });
+    expect(await readFile(complete, 'utf8')).toBe(earlier);
+    expect(await readFile(incomplete, 'utf8')).toContain('/newer');
+  });
+
   it('exit quietly when stdout is closed', async () => {
     expect(await world.run('export', ['/app'], { readerLeavesAfter: 0 })).toMatchObject({
       stdout: '',

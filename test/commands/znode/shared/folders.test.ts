@@ -158,3 +158,29 @@ describe('the export to a folder', () => {
     expect(await readFile(join(folder, first), 'utf8')).toBe('first');
   });
 });
+
+describe('a folder that would not import as the same tree', () => {
+  const exportFolder = () => world.run('export', ['/c', '--dir', folder, '--yes', '--quiet']);
+  beforeEach(() => world.znodes.put('/c/lang/en', { data: 'new' }));
+
+  it('has a znode whose name starts with a dot', async () => {
+    world.znodes.put('/c/.system', { data: 'x' });
+    const { exitCode, stderr } = await exportFolder();
+    expect([exitCode, stderr]).toEqual([9, expect.stringContaining('An import skips "/c/.system"')]);
+  });
+
+  it('has the file of a deleted znode, whereas a hidden file does no harm', async () => {
+    await writeFiles({ 'lang/de': 'old', '.git/config': '' });
+    const { exitCode, stderr } = await exportFolder();
+    expect([exitCode, stderr]).toEqual([9, expect.stringContaining('"lang/de" belongs to no znode')]);
+    await rm(join(folder, 'lang/de'));
+    expect(await exportFolder()).toMatchObject({ exitCode: 0 });
+  });
+
+  it('keeps the files of an earlier export if a znode cannot be read', async () => {
+    await writeFiles({ 'lang/en': 'old' });
+    world.znodes.put('/c/secret', { acl: parseAcl('world:anyone:c') });
+    expect(await exportFolder()).toMatchObject({ exitCode: 9 });
+    expect(await readFiles()).toEqual({ 'lang/en': 'old' });
+  });
+});
