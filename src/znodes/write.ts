@@ -1,6 +1,13 @@
 /** Writes the data of a single node. */
 import { hasReason, ZkdError } from '../errors.js';
-import { checkDepth, parentPath, requestSize, requestTooLargeError, type Stat, type ZooKeeperSession } from '../zookeeper/index.js';
+import {
+  checkDepth,
+  parentPath,
+  requestSize,
+  requestTooLargeError,
+  type Stat,
+  type ZooKeeperSession,
+} from '../zookeeper/index.js';
 import { createParents, findCreationRisks, parentMissingError } from './create.js';
 import { readStat } from './tree/removal-guard.js';
 import { checkVersion } from './tree/revision.js';

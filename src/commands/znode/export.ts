@@ -9,7 +9,13 @@ import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { checkReplaceable, isFolderError, replaceFile, type ReplaceOptions } from '../../runtime/replace-file.js';
 import { formatCount } from '../../runtime/text/plural.js';
-import { exportTree, mayBeComplete, planFolderExport, type ExportResult, type FolderExportResult } from '../../znodes/index.js';
+import {
+  exportTree,
+  mayBeComplete,
+  planFolderExport,
+  type ExportResult,
+  type FolderExportResult,
+} from '../../znodes/index.js';
 
 interface ExportCommandResult extends ExportResult {
   readonly file: string | null;

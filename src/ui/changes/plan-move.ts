@@ -32,9 +32,9 @@ export async function planTreeMove(from: string, to: string, context: PlanContex
       };
       try {
         const onCounters = (report: CounterReport): void => {
- for (const warning of counterWarnings(report)) warn(warning);
- };
- await applyMove(session, plan, { signal, onStarted, onCounters, onProgress: reportPhase });
+          for (const warning of counterWarnings(report)) warn(warning);
+        };
+        await applyMove(session, plan, { signal, onStarted, onCounters, onProgress: reportPhase });
       } catch (error) {
         if (move.hasStarted) warn(describeUnfinishedMove(from, to));
         throw error;

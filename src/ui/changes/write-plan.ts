@@ -42,6 +42,7 @@ export async function writePlan(
   const onUnfinished = (paths: readonly string[]): void => warn(describeUnfinished(paths, 'Run the command below'));
   const result = await plan.write({ counters, signal, onNode, onVersions, onUnfinished });
   for (const warning of counterWarnings(result.counters)) warn(warning);
-  if (counters === 'created' && result.counters.lowWithSequentialChildren > 0) throw new ZkdError('partial', REUSED_NUMBERS);
+  if (counters === 'created' && result.counters.lowWithSequentialChildren > 0)
+    throw new ZkdError('partial', REUSED_NUMBERS);
   return result.created + result.changed + result.parents.length;
 }

@@ -2,7 +2,14 @@
 import { readFile } from 'node:fs/promises';
 import { messageOf, ZkdError } from '../../errors.js';
 import { MIB } from '../../runtime/bytes.js';
-import { checkDepth, joinPath, NULL_DATA, OPEN_ACL, requestSize, type ZooKeeperSession } from '../../zookeeper/index.js';
+import {
+  checkDepth,
+  joinPath,
+  NULL_DATA,
+  OPEN_ACL,
+  requestSize,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
 import { ExposureCheck, type ImportPlan } from '../transfer/exposure-check.js';
 import { EMPTY_OR_NULL } from '../transfer/record-format.js';
 import { reservedPathError } from '../transfer/write-tree-errors.js';

@@ -50,7 +50,12 @@ export interface QuotaChange {
 const INITIAL_USAGE = Buffer.from('count=0,bytes=0');
 
 /** Plans to set some limits of a quota, and to keep the others. Only `allowsMissing` accepts a missing znode. */
-export async function planQuotaUpdate(store: QuotaStore, path: string, changes: LimitChanges, { allowsMissing = false }: { readonly allowsMissing?: boolean } = {}): Promise<QuotaChange> {
+export async function planQuotaUpdate(
+  store: QuotaStore,
+  path: string,
+  changes: LimitChanges,
+  { allowsMissing = false }: { readonly allowsMissing?: boolean } = {},
+): Promise<QuotaChange> {
   const { session } = store;
   const serverPath = joinPath(store.chroot, path);
   checkQuotaPath(store, path, serverPath);

@@ -1,6 +1,13 @@
 /** Copies a tree to another path or to another ensemble. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { isUnmaskedAcl, isWorldReadable, OPEN_ACL, readNextSequence, type AclEntry, type Stat } from '../../zookeeper/index.js';
+import {
+  isUnmaskedAcl,
+  isWorldReadable,
+  OPEN_ACL,
+  readNextSequence,
+  type AclEntry,
+  type Stat,
+} from '../../zookeeper/index.js';
 import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
 import { ExposureCheck, type CheckedWriteOptions } from './exposure-check.js';

@@ -172,7 +172,8 @@ export class OpenBranches {
     const { path, origin, createdChildren, hasSequentialChildren } = branch;
     try {
       const expected = branch.nextSequence;
-      if (branch.mayHaveLowCounter) await counters.finish({ path, expected, origin, createdChildren, hasSequentialChildren });
+      if (branch.mayHaveLowCounter)
+        await counters.finish({ path, expected, origin, createdChildren, hasSequentialChildren });
       if (branch.isTemporary && !dryRun) await this.#setFinalAcl(branch);
     } catch (error) {
       if (!concernsNodeOnly(error)) throw error;

@@ -52,7 +52,6 @@ describe('a move that fits one transaction', () => {
     expect(await world.run('mv', ['/old', '/new'])).toMatchObject({ exitCode });
     expect(paths()).toEqual(expected);
   });
-
 });
 
 describe('the quota of a moved tree', () => {

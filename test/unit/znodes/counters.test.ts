@@ -140,7 +140,11 @@ describe('sequence counters', () => {
 
   it('are copied for a missing parent that has the same path in the source', async () => {
     const path = '/app/queue/n-0000000007';
-    await copyTree({ session: await connect(source), path }, { session: await connect(target), path }, { mode: 'create' });
+    await copyTree(
+      { session: await connect(source), path },
+      { session: await connect(target), path },
+      { mode: 'create' },
+    );
     expect(counterOf('/app/queue')).toBe(20);
   });
 
