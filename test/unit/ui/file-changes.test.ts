@@ -183,10 +183,13 @@ describe('an import', () => {
     );
   });
 
-  it('warns in the preview that sequence numbers will be used again', async () => {
+  it('keeps the sequence counter of a new parent', async () => {
     world.server.put('/app/item-0000000004');
     const shown = await preview('import', '/copy', await exportOf('/app'));
-    expect(shown.warnings.join()).toContain('numbers that were already used');
+    expect(shown.warnings).toEqual([]);
+    await apply(shown);
+    const next = await world.session.create('/copy/item-', Buffer.alloc(0), { mode: 'persistent-sequential' });
+    expect(next).toBe('/copy/item-0000000005');
   });
 
   it('does not reveal whether the file has the same data as a hidden znode', async () => {
