@@ -137,10 +137,10 @@ it('undoes a recursive delete with the command of the manual', async () => {
   ).toEqual(['container', 'ttl']);
 });
 
-it('warns about a copy in which new sequential znodes would collide', async () => {
+it('continues the sequence numbers in a copy', async () => {
   await session.delete('/app/jobs/n-0000000000');
-  expect((await type('zkd znode cp /app/jobs /copy')).output).toContain('"/copy" (next number 39, was 40)');
-  await expect(session.create('/copy/n-', X, { mode: 'persistent-sequential' })).rejects.toThrow('exists');
+  expect((await type('zkd znode cp /app/jobs /copy')).output).toContain('"/copy" from 39 to 40');
+  expect(await session.create('/copy/n-', X, { mode: 'persistent-sequential' })).toBe('/copy/n-0000000040');
 });
 
 it('restores only what was confirmed at the terminal, and reports the rest', { tags: ['linux'] }, async () => {

@@ -83,7 +83,8 @@ describe('znode export and import', () => {
   });
 
   it('replace an incomplete export with another one, but never a complete one', async () => {
-    const [complete, incomplete] = [join(folder, 'complete.jsonl'), join(folder, 'incomplete.jsonl')];
+    const complete = join(folder, 'complete.jsonl');
+    const incomplete = join(folder, 'incomplete.jsonl');
     await world.run('export', ['/app', complete]);
     const earlier = await readFile(complete, 'utf8');
     world.znodes.put('/app/secret', { data: 'hidden', acl: [...SECRET] });
