@@ -1,14 +1,12 @@
 /** Long transfers on a real ensemble while the leader is killed, zkd is killed, or the quorum is lost. */
-import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { hasReason } from '../../src/errors.js';
 import { retryUntil, waitUntil } from '../../src/runtime/async/retry-until.js';
 import { formatEnd, formatHeader, formatRecord } from '../../src/znodes/transfer/record-format.js';
-import { sendFourLetterWord, digestId, openSession, parseAcl, parseConnectString } from '../../src/zookeeper/index.js';
+import { sendFourLetterWord, digestId, parseAcl, parseConnectString } from '../../src/zookeeper/index.js';
 import { openKazoo } from '../support/clients/external-clients.js';
 import {
   docker,
@@ -84,32 +82,19 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-/**
- * Starts an import, and waits until a part of it is done. It gets a few lines at a time, and the last folder only after
- * `feedAll`, so that a fault before that call always hits a running import.
- */
+/** Starts an import, and freezes its connection midway, so that a fault always hits a running import. */
 async function startPartialImport(target: string, ...flags: string[]) {
-  const lines = (await readFile(file, 'utf8')).split('\n');
-  let isFedAll = false;
-  async function* feed() {
-    for (let at = 0; at < lines.length; at += 20) {
-      yield lines.slice(at, at + 20).join('\n') + (at + 20 < lines.length ? '\n' : '');
-      do await sleep(isFedAll ? 0 : 10);
-      while (!isFedAll && at + IN_EACH + 60 >= lines.length);
-    }
-  }
-  const session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-  const child = startZkd(['znode', 'import', '-', target, ...flags], {
-    ...connectOptions,
-    input: Readable.from(feed()),
-  });
-  const isPartlyDone = async (): Promise<boolean> => (await session.exists(`${target}/folder-03`)) !== null;
-  expect(await waitUntil(isPartlyDone, { timeoutMs: 60_000, intervalMs: 5 })).toBe(true);
-  await session.close();
-  const feedAll = (): void => {
-    isFedAll = true;
+  const proxy = await openServerProxy(parseConnectString(cluster.connect).servers);
+  onTestFinished(() => proxy.close());
+  const connect = `${proxy.address.host}:${proxy.address.port}`;
+  const frozen = proxy.freezeAt(`${target}/folder-03/job-`);
+  const child = startZkd(['znode', 'import', file, target, '--connect', connect, ...flags], connectOptions);
+  expect(await Promise.race([frozen, child]), 'the import is still running').toBeUndefined();
+  const reconnect = (): void => {
+    proxy.drop();
+    proxy.become('open');
   };
-  return { child, feedAll };
+  return { child, reconnect };
 }
 
 /** Runs the import again, and expects it to succeed. */
@@ -128,9 +113,9 @@ async function expectComplete(target: string): Promise<void> {
 describe('an import', () => {
   it('finishes if the leader is killed midway, and creates every node once', async () => {
     const { leader } = (await fetchStatus(cluster.name)).cluster;
-    const { child, feedAll } = await startPartialImport('/leader-killed', '--json', '--timeout', '60s');
+    const { child, reconnect } = await startPartialImport('/leader-killed', '--json', '--timeout', '60s');
     await docker('kill', `zkd-${cluster.name}-${leader}`);
-    feedAll();
+    reconnect();
     const { exitCode, stdout } = resultOf(await child);
     expect(exitCode, stdout).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({ created: expectedTree.size, changed: 0, kept: 0 });
@@ -142,9 +127,8 @@ describe('an import', () => {
   });
 
   it('that was killed continues when it is run again', async () => {
-    const { child, feedAll } = await startPartialImport('/killed');
+    const { child } = await startPartialImport('/killed');
     child.kill('SIGKILL');
-    feedAll();
     expect(resultOf(await child).exitCode).toBe(137);
     const { created, unchanged } = await importAgain('/killed');
     expect(unchanged).toBeGreaterThan(IN_EACH);

@@ -26,6 +26,8 @@ export interface ServerProxy {
    * Resolves when the proxy has discarded a reply, which shows that the server has executed the request.
    */
   loses(): Promise<void>;
+  /** Freezes at the first reply that contains this text, such as the path of a created znode. Resolves then. */
+  freezeAt(text: string): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -42,6 +44,7 @@ export async function openServerProxy(
   let turn = 0;
   let said = 0;
   let markLost = (): void => undefined;
+  let awaited: { readonly text: string; readonly onFrozen: () => void } | undefined;
   let longest: { readonly sessionMs: number; readonly isGranted: () => void } | undefined;
   const drop = (): void => {
     for (const socket of sockets) socket.destroy();
@@ -77,6 +80,11 @@ export async function openServerProxy(
       socket.on('data', (chunk: Buffer) => {
         if (socket === upstream) said += chunk.length;
         if (said > freezesAfter) mode = 'frozen';
+        if (socket === upstream && awaited && chunk.includes(awaited.text)) {
+          mode = 'frozen';
+          awaited.onFrozen();
+          awaited = undefined;
+        }
         if (mode === 'open' || (mode === 'deaf' && socket === client)) other.write(chunk);
         else if (mode === 'deaf' && !isPing(chunk)) markLost();
       });
@@ -97,6 +105,7 @@ export async function openServerProxy(
         drop();
       }),
     loses: () => new Promise((resolve) => (markLost = resolve)),
+    freezeAt: (text) => new Promise((onFrozen) => (awaited = { text, onFrozen })),
     async close() {
       drop();
       server.close();
