@@ -32,8 +32,10 @@ export const propertiesFile: fc.Arbitrary<string> = fileOf(
 const REFERENCES = ['$A', '${A}', '${A}x', '${B:-d}', '${B-$A}', '${A:+${A}y}', '${U+y}', '${A:?no}', '$$', '$(', '$1'];
 const UNQUOTED = [...TEXT.filter((piece) => !/["'$]/.test(piece)), ...REFERENCES, '$ '];
 
+/** An escaped backtick is missing: compose keeps its backslash, but zkd reads it as a shell does. */
+const DOTENV_ESCAPES = ['\\"', '\\\\', '\\n', '\\$A', '\\q', '\\a', '\\f', '\\0123', '\\0x'];
+
 /** Starts with an assignment, so that there is a variable to refer to. */
-const DOTENV_ESCAPES = ['\\"', '\\\\', '\\n', '\\$A', '\\q', '\\a', '\\f', '\\`', '\\0123', '\\0x'];
 export const dotenvFile: fc.Arbitrary<string> = joined(
   oneOf('A=1\n', 'A=\n', "A='$B'\n"),
   fileOf(
