@@ -13,6 +13,8 @@ export interface Application<Recipe extends string = string> {
   readonly anchors: readonly string[];
   /** Matches an ephemeral znode that each running process has. */
   readonly liveProcess: RegExp;
+  /** Where those znodes are: each child of `parent` is one, or has one at the relative path `below`. */
+  readonly processes: { readonly parent: string; readonly below?: string };
   readonly vitalZnodes: readonly VitalZnode[];
   /** What happens if vital znodes are removed, and what to do instead or first. Both are sentences. */
   readonly removal: { readonly loss: string; readonly advice: string };

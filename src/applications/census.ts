@@ -1,7 +1,7 @@
 /** Keeps the znodes of applications while snapshots and logs are replayed, to compare two states of a tree. Pure. */
 import type { Application } from './application.js';
 import { DangerList, type Danger } from './dangers.js';
-import { applicationsNamed, matchVitalZnode, recognize } from './recognize.js';
+import { applicationsNamed, matchVitalZnode, recognize, type LiveProcess } from './recognize.js';
 
 interface Change {
   readonly type: string;
@@ -30,11 +30,11 @@ export class ApplicationCensus {
   }
 
   /** Returns what is endangered if this state replaces the current one. */
-  findDangers(current: ApplicationCensus): Danger[] {
+  findDangers(current: ApplicationCensus, processes?: readonly LiveProcess[]): Danger[] {
     const list = new DangerList();
     for (const path of [...this.#signs, ...current.#signs]) list.see(path);
     for (const [path, data] of this.#vitalZnodes) list.write(path, current.#vitalZnodes.get(path) ?? null, data);
     for (const path of current.#vitalZnodes.keys()) if (!this.#vitalZnodes.has(path)) list.remove(path);
-    return list.dangers;
+    return list.listDangers(processes);
   }
 }

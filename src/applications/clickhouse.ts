@@ -8,6 +8,7 @@ export const CLICKHOUSE: Application<never> = {
   page: 'clickhouse.md',
   anchors: ['/block_numbers'],
   liveProcess: /\/replicas\/[^/]+\/is_active$/,
+  processes: { parent: '/replicas', below: '/is_active' },
   vitalZnodes: [
     { path: /\/block_numbers$/, subject: table, isEssential: true },
     // Each insert and each merge adds a part, and an entry to the log.

@@ -6,6 +6,7 @@ import {
   matchVitalZnode,
   recognize,
   type Installation,
+  type LiveProcess,
   type VitalZnodeMatch,
 } from './recognize.js';
 
@@ -17,6 +18,8 @@ export interface Danger {
   readonly setBack: readonly string[];
   /** The subjects that the application would delete, because a request for that comes back. */
   readonly requested: readonly string[];
+  /** A running process of one of the endangered installations, if a serving ZooKeeper has shown one. */
+  readonly liveProcess?: LiveProcess | undefined;
 }
 
 interface Findings extends Installation {
@@ -66,16 +69,25 @@ export class DangerList {
     return [...this.#findings.values()].filter((findings) => !this.#recognized.has(keyOf(findings)));
   }
 
-  /** The dangers for the installations that are known to exist. */
-  get dangers(): Danger[] {
-    const confirmed = [...this.#findings.values()].filter((findings) => this.#recognized.has(keyOf(findings)));
+  /** The endangered installations that are known to exist. */
+  get confirmed(): Installation[] {
+    return this.#confirmed;
+  }
+
+  /** Returns the dangers for those installations. The ones with a running process are reported separately. */
+  listDangers(processes: readonly LiveProcess[] = []): Danger[] {
+    const processOf = (installation: Installation): LiveProcess | undefined =>
+      processes.find((process) => keyOf(process) === keyOf(installation));
     return APPLICATIONS.flatMap((application) => {
-      const own = confirmed.filter((findings) => findings.application === application);
-      const removed = own.flatMap((findings) => [...findings.removed]);
-      const setBack = own.flatMap((each) => [...each.setBack].filter((subject) => !each.removed.has(subject)));
-      const requested = own.flatMap((findings) => [...findings.requested]);
-      return own.length > 0 ? [{ application, removed, setBack, requested }] : [];
+      const own = this.#confirmed.filter((findings) => findings.application === application);
+      const running = own.filter(processOf);
+      const others = own.filter((findings) => !running.includes(findings));
+      return [...combine(running, running.map(processOf)[0]), ...combine(others)];
     });
+  }
+
+  get #confirmed(): Findings[] {
+    return [...this.#findings.values()].filter((findings) => this.#recognized.has(keyOf(findings)));
   }
 
   #findingsOf({ application, root }: VitalZnodeMatch): Findings {
@@ -85,4 +97,14 @@ export class DangerList {
     this.#findings.set(key, findings);
     return findings;
   }
+}
+
+/** Returns one danger for the installations of an application, or none if the list is empty. */
+function combine(installations: readonly Findings[], liveProcess?: LiveProcess): Danger[] {
+  const [first] = installations;
+  if (!first) return [];
+  const removed = installations.flatMap((findings) => [...findings.removed]);
+  const setBack = installations.flatMap((each) => [...each.setBack].filter((subject) => !each.removed.has(subject)));
+  const requested = installations.flatMap((findings) => [...findings.requested]);
+  return [{ application: first.application, removed, setBack, requested, liveProcess }];
 }

@@ -7,7 +7,8 @@
  * - If it replaces all data, from an `ApplicationCensus` of each of the two states.
  * - If it cannot know which writes are lost, from `findApplications`, which uses the inventories of the servers' files.
  *
- * Such a warning is marked with `aboutApplications`. `confirmChange` then gives the user time to cancel.
+ * If a serving ZooKeeper shows a `LiveProcess` of an endangered installation, the change is refused instead. A warning
+ * is marked with `aboutApplications`. `confirmChange` then gives the user time to cancel.
  *
  * A description also has rules for an undo (`undo-rules.ts`): the znodes whose versions have a meaning, the steps that
  * follow, and the application's own bookkeeping.
@@ -16,8 +17,15 @@ export type { Application, Election } from './application.js';
 export { ApplicationCensus } from './census.js';
 export { DangerList, type Danger } from './dangers.js';
 export { jsonFieldReader } from './json-data.js';
-export { APPLICATIONS, applicationsNamed, isDeleteRequest, matchVitalZnode, recognize } from './recognize.js';
-export type { Installation } from './recognize.js';
+export {
+  APPLICATIONS,
+  applicationsNamed,
+  findLiveProcesses,
+  isDeleteRequest,
+  matchVitalZnode,
+  recognize,
+} from './recognize.js';
+export type { Installation, LiveProcess } from './recognize.js';
 export { solrCandidateName } from './solr.js';
 export {
   describeLosses,
@@ -36,5 +44,6 @@ export {
   describeSetback,
   describeUnknownSetback,
   listStepsBeforeRecovery,
+  runningApplicationError,
   STOP_ANY_APPLICATION,
 } from './warnings.js';

@@ -52,7 +52,9 @@ async function reviewRewrite(topic: string, site: Site): Promise<Review | undefi
     `Now: ${currentText}`,
   ];
   if (!earlier || !current) return { lines: [...comparison, ...suggestSearch(topic, site)], isBlocking: false };
-  const revert = suggestRestore(topic, listRevertFlags(rewrite, current), site);
+  // Under running brokers, zkd refuses settings that delete more.
+  const override = deletesMore(current, earlier) ? ['--force'] : [];
+  const revert = suggestRestore(topic, [...listRevertFlags(rewrite, current), ...override], site);
   const reason = explainChoice(rewrite, earlier, current);
   const instruction = reason ? `${reason}. To return to the earlier ones:` : 'Revert that write:';
   return { lines: [...comparison, instruction, revert], isBlocking: !reason };

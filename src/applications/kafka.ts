@@ -112,6 +112,7 @@ export const KAFKA: Application<'kafka-controller'> = {
   page: 'kafka.md',
   anchors: ['/brokers/ids', '/controller_epoch'],
   liveProcess: /\/brokers\/ids\/\d+$/,
+  processes: { parent: '/brokers/ids' },
   vitalZnodes: [
     { path: /\/brokers\/topics\/([^/]+)$/, subject: topic, isEssential: true, isSetback: () => true },
     {

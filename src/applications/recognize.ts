@@ -14,6 +14,11 @@ export interface Installation {
   readonly root: string;
 }
 
+/** A running process of an installation. `path` is that of its ephemeral znode. */
+export interface LiveProcess extends Installation {
+  readonly path: string;
+}
+
 export interface VitalZnodeMatch extends Installation, Omit<VitalZnode, 'subject'> {
   readonly subject: string;
 }
@@ -43,6 +48,13 @@ export function recognize(path: string): Installation | undefined {
   }
   return undefined;
 }
+
+/** Returns the processes that are registered with these ephemeral znodes. */
+export const findLiveProcesses = (ephemeralPaths: readonly string[]): LiveProcess[] =>
+  ephemeralPaths.flatMap((path) => {
+    const installation = recognize(path);
+    return installation?.application.liveProcess.test(path) ? [{ ...installation, path }] : [];
+  });
 
 /** Returns what would depend on a znode. Other programs use such names too, so the installation may not exist. */
 export function matchVitalZnode(path: string): VitalZnodeMatch | undefined {

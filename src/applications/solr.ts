@@ -102,6 +102,7 @@ export const SOLR: Application<'solr-overseer' | 'solr-shard'> = {
   page: 'solr.md',
   anchors: ['/live_nodes', '/overseer_elect'],
   liveProcess: /\/live_nodes\/[^/]+$/,
+  processes: { parent: '/live_nodes' },
   vitalZnodes: [
     { path: /\/collections\/([^/]+)$/, subject: collection, isEssential: true },
     {

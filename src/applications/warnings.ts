@@ -1,10 +1,11 @@
-/** Words the warnings about applications. Pure. */
+/** Words the warnings and the rejection about applications. Pure. */
+import { ZkdError } from '../errors.js';
 import { manualPage } from '../runtime/manual.js';
 import { aboutApplications, type Advice } from '../runtime/text/suggestion.js';
 import { formatList } from '../runtime/text/plural.js';
 import type { Application } from './application.js';
 import type { Danger } from './dangers.js';
-import { APPLICATIONS } from './recognize.js';
+import { APPLICATIONS, type LiveProcess } from './recognize.js';
 
 const MAX_LISTED_SUBJECTS = 5;
 
@@ -46,6 +47,17 @@ export const describeUnknownSetback = (application: Application): Advice =>
     `The data may be older than what ${application.name} has last written. ` +
       `${application.setback.loss}. ${describeSteps(application)}`,
   );
+
+/** Returns the rejection of a change whose danger is described by `text`. */
+export function runningApplicationError(text: string, { application: { name }, path }: LiveProcess): ZkdError {
+  return new ZkdError('refused', `${name} is running, as "${path}" shows. ${text}`, {
+    details: { application: name, liveProcess: path, override: '--force' },
+    suggestions: [
+      `If you have stopped ${name}, wait until its sessions have expired`,
+      `--force, if ${name} may delete that data`,
+    ],
+  });
+}
 
 /** Returns one short step for each application, to precede a suggested restore or recovery. */
 export const listStepsBeforeRecovery = (applications: readonly Application[]): Advice[] =>

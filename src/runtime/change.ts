@@ -2,6 +2,7 @@
  * Executes a change in the standard steps: show the plan, confirm it, apply it, and verify the result. Before that, the
  * caller resolves the target, validates the input and builds the plan, all without changing anything.
  */
+import type { ZkdError } from '../errors.js';
 import { requireConsent, type Consent, type Question } from './consent.js';
 import { isAboutApplications, type Suggestion } from './text/suggestion.js';
 
@@ -12,6 +13,8 @@ export interface ChangePlan<Result> {
   showSteps?(): Promise<void>;
   /** What speaks against the change. The warnings follow the steps, and are shown even if nothing is asked. */
   readonly warnings?: readonly Suggestion[];
+  /** What forbids the change. The first is thrown before any question, or after the preview of a dry run. */
+  readonly rejections?: readonly ZkdError[];
   /** The questions that the user has to confirm. All of them are asked before the first change. */
   readonly questions?: readonly Question[];
   /** Returns the result of a dry run. It may read, but changes nothing. */
@@ -34,8 +37,14 @@ export interface ChangeOptions extends Consent {
 
 /** Shows, confirms, applies and verifies a plan. In a dry run, only shows the plan and returns its preview. */
 export async function executeChange<Result>(plan: ChangePlan<Result>, options: ChangeOptions): Promise<Result> {
+  const [rejection] = plan.rejections ?? [];
+  if (rejection && !options.dryRun) throw rejection;
   await confirmChange(plan, options);
-  if (options.dryRun) return plan.preview();
+  if (options.dryRun) {
+    const preview = await plan.preview();
+    if (rejection) throw rejection;
+    return preview;
+  }
   const result = await plan.apply();
   await plan.verify?.(result);
   return result;

@@ -1,7 +1,7 @@
 /** Performs the changes that users make in the web UI. */
 import { ZkdError } from '../errors.js';
-import { checkSameNode, decompress, createNode } from '../znodes/index.js';
-import { checkPath, isUnmaskedAcl, parentPath, type ZooKeeperSession } from '../zookeeper/index.js';
+import { checkSameNode, chooseAcls, decompress, createNode } from '../znodes/index.js';
+import { checkPath, type ZooKeeperSession } from '../zookeeper/index.js';
 import { ChangeStore } from './changes/change-store.js';
 import { requireText, type RequestBody } from './changes/make-plan.js';
 import type { UiContext } from './context.js';
@@ -77,13 +77,10 @@ async function applyWrite(
 const isExactVersion = (value: unknown): value is number =>
   typeof value === 'number' && value === (value | 0) && value !== -1;
 
-/** Creates a znode with its parent's ACL, as `config set` does, so that a new secret is not readable by everyone. */
+/** Creates a znode with its parent's ACL, as `znode create` does, so that a new secret is not readable by everyone. */
 async function createWithParentAcl(session: ZooKeeperSession, path: string, data: Buffer): Promise<void> {
-  const parent = parentPath(checkPath(path)) ?? '/';
-  const { acl } = await session.getAcl(parent);
-  if (!isUnmaskedAcl(acl))
-    throw new ZkdError('denied', "No permission to read the parent's full ACL, which the new znode would inherit");
-  await createNode(session, { path, data, acl, parents: false });
+  const request = { path: checkPath(path), data, parents: false };
+  await createNode(session, { ...request, ...(await chooseAcls(session, request, { mayExist: true })) });
 }
 
 /** Replaces the data of a znode. If the old data is compressed, the new data is compressed in the same way. */

@@ -1,15 +1,22 @@
 /** Creates a node, with its parents if requested. */
 import { hasReason, ZkdError } from '../errors.js';
-import { parentPath, type CreateOptions, type ZooKeeperSession, describeMissingNode } from '../zookeeper/index.js';
+import {
+  parentPath,
+  type AclEntry,
+  type CreateOptions,
+  type ZooKeeperSession,
+  describeMissingNode,
+} from '../zookeeper/index.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
-import type { Risk } from './tree/risk.js';
-import { isSecretUnder, listPathsToRoot, readAclsToRoot } from './tree/secrecy.js';
+import { inheritAcl, type InheritanceOptions } from './transfer/inherit-acl.js';
 
 export interface CreateRequest extends CreateOptions {
   readonly path: string;
   readonly data: Uint8Array;
-  /** Whether to create missing parents: persistent, empty and open to everybody. */
+  /** Whether to create missing parents, which are persistent and empty. */
   readonly parents: boolean;
+  /** The ACL of those parents. By default, they are open to everybody. */
+  readonly parentAcl?: readonly AclEntry[];
 }
 
 /**
@@ -19,7 +26,7 @@ export interface CreateRequest extends CreateOptions {
  */
 export async function createNode(
   session: ZooKeeperSession,
-  { path, data, parents, ...options }: CreateRequest,
+  { path, data, parents, parentAcl, ...options }: CreateRequest,
 ): Promise<string> {
   try {
     return await session.create(path, data, options);
@@ -27,24 +34,22 @@ export async function createNode(
     if (!hasReason(error, 'no-node')) throw error;
     if (!parents) throw parentMissingError(path, '--parents');
   }
-  await createParents(session, path);
+  await createParents(session, path, parentAcl);
   return session.create(path, data, options);
 }
 
-/** Finds the risks of creating a node with the default ACL, which is open whatever the ACL of its parent is. */
-export async function findCreationRisks(session: ZooKeeperSession, path: string, data: Uint8Array): Promise<Risk[]> {
-  return data.length === 0 ? [] : findOpenChild(session, path);
-}
-
-/** Returns a risk if the nearest existing ancestor of a new, open node is closed. */
-export async function findOpenChild(session: ZooKeeperSession, path: string): Promise<Risk[]> {
-  const directParent = parentPath(path) ?? '/';
-  const acls = await readAclsToRoot(session, directParent);
-  const index = acls.findIndex((acl) => acl !== null);
-  const parent = listPathsToRoot(directParent)[index];
-  return parent !== undefined && isSecretUnder([acls[index] ?? undefined])
-    ? [{ kind: 'open-child', parent, path }]
-    : [];
+/**
+ * Returns the ACLs for a node that the user creates, and for its missing parents. The parents inherit theirs, and so
+ * does the node unless `acl` is set. Rejects with `refused` if that is impossible.
+ */
+export async function chooseAcls(
+  session: ZooKeeperSession,
+  { path, acl, parents }: Pick<CreateRequest, 'path' | 'acl' | 'parents'>,
+  options?: Omit<InheritanceOptions, 'fallback'>,
+): Promise<Pick<CreateRequest, 'acl' | 'parentAcl'>> {
+  if (acl && !parents) return { acl };
+  const parentAcl = await inheritAcl(session, path, { ...options, fallback: acl });
+  return { acl: acl ?? parentAcl, parentAcl };
 }
 
 /** Returns the error for a missing parent. It has no cause, because the server's error names the child instead. */
@@ -60,10 +65,10 @@ export function parentMissingError(path: string, suggestion: Suggestion): ZkdErr
  * Creates the missing parents of a path. It does not try to create the existing ones, because that request may be
  * denied. Another client may create the parents at the same time.
  */
-export async function createParents(session: ZooKeeperSession, path: string): Promise<void> {
+export async function createParents(session: ZooKeeperSession, path: string, acl: CreateOptions['acl']): Promise<void> {
   const parent = parentPath(path);
   if (parent === null || parent === '/') return;
-  if (await ensureNode(session, parent)) return;
+  if (await ensureNode(session, parent, acl)) return;
   // Only a chroot can be missing above a top-level node.
   if (parentPath(parent) === '/') {
     throw new ZkdError('not-found', describeMissingNode('/', session.chroot), {
@@ -71,17 +76,17 @@ export async function createParents(session: ZooKeeperSession, path: string): Pr
       details: { reason: 'no-node', path: '/' },
     });
   }
-  await createParents(session, parent);
-  if (await ensureNode(session, parent)) return;
+  await createParents(session, parent, acl);
+  if (await ensureNode(session, parent, acl)) return;
   throw new ZkdError('conflict', `Cannot create "${path}": another client keeps creating and removing its parent`, {
     details: { reason: 'no-node', path: parent },
   });
 }
 
 /** Creates an empty node unless it exists. Returns false if the node's own parent is missing. */
-async function ensureNode(session: ZooKeeperSession, path: string): Promise<boolean> {
+async function ensureNode(session: ZooKeeperSession, path: string, acl: CreateOptions['acl']): Promise<boolean> {
   try {
-    await session.create(path, new Uint8Array());
+    await session.create(path, new Uint8Array(), { acl });
     return true;
   } catch (error) {
     if (hasReason(error, 'node-exists')) return true;

@@ -1,12 +1,12 @@
 /** Reads, writes and watches trees of znodes. Commands and other modules import from here only. */
-export { planCopy } from './transfer/copy.js';
+export { checkCopyRoots, planCopy } from './transfer/copy.js';
 export { diffTrees, type Difference } from './transfer/diff.js';
 export { checkSameNode, editNode, type EditResult } from './edit.js';
 export { exportTree, type ExportResult } from './transfer/export.js';
 export { mayBeComplete } from './transfer/earlier-export.js';
 export { findNodes, type FindQuery, type FoundNode } from './tree/find.js';
 export { holdNode } from './hold.js';
-export type { CheckedWriteOptions } from './transfer/exposure-check.js';
+export type { TreeWritePlan, WriteHooks, WriteRequest } from './transfer/plan-write.js';
 export { planImport } from './transfer/import.js';
 export { planMissingImport, type MissingImportPlan } from './transfer/import-missing.js';
 export { listChildren, listTree, type ListedNode, type TreeNode } from './tree/list.js';
@@ -19,13 +19,13 @@ export { checkFolderFits, planFolderImport } from './folder/import-folder.js';
 export { scanFolder } from './folder/scan-folder.js';
 export { applyMove } from './move/apply-move.js';
 export { planMove, type MovePlan, type MovePreview, type StepwiseReason } from './move/plan-move.js';
-export { createNode, findCreationRisks } from './create.js';
+export { chooseAcls, createNode, type CreateRequest } from './create.js';
 export type { NodeAction } from './transfer/write-tree-node.js';
 export type { WriteTreeMode, WriteTreeOptions, WriteTreeResult } from './transfer/write-tree-options.js';
 export type { MissingParent } from './transfer/parents.js';
 export { readExport } from './transfer/read-export.js';
 export { readTree, type LiveRecord } from './transfer/read-tree.js';
-export type { TreeRecord } from './transfer/record-format.js';
+export type { SourceParent, TreeRecord } from './transfer/record-format.js';
 export {
   checkExists,
   checkRemovable,
@@ -56,7 +56,7 @@ export { walk } from './tree/walk.js';
 export type { WatchContext, ZnodeEvent } from './watch/watch-request.js';
 export { nodeCondition, type NodeGoal } from './watch/node-condition.js';
 export { watchTree } from './watch/watch.js';
-export { planWrite, previewWrite, writeNode, type WriteResult } from './write.js';
+export { previewWrite, writeNode, type WriteResult } from './write.js';
 export { writeAcl } from './tree/write-acl.js';
 export { absolutePath, commonAncestor, comparePaths, isReserved, isWithin, relativePath } from './tree/tree-path.js';
 export {

@@ -5,13 +5,13 @@ import {
   parentPath,
   requestSize,
   requestTooLargeError,
+  type AclEntry,
   type Stat,
   type ZooKeeperSession,
 } from '../zookeeper/index.js';
-import { createParents, findCreationRisks, parentMissingError } from './create.js';
+import { chooseAcls, createParents, parentMissingError } from './create.js';
 import { readStat } from './tree/removal-guard.js';
 import { checkVersion } from './tree/revision.js';
-import type { CheckedPlan } from './tree/risk.js';
 
 export interface WriteRequest {
   readonly path: string;
@@ -20,8 +20,10 @@ export interface WriteRequest {
   readonly version: number | undefined;
   /** Whether to create the node if it is missing. This cannot be combined with a version. */
   readonly create: boolean;
-  /** Whether `create` also creates missing parents: persistent, empty and open to everybody. */
+  /** Whether `create` also creates missing parents, which are persistent and empty. */
   readonly parents?: boolean;
+  /** The ACL of a new node. By default, it inherits that of its parent. */
+  readonly acl?: readonly AclEntry[] | undefined;
 }
 
 export interface WriteResult {
@@ -34,22 +36,13 @@ export interface WriteResult {
 /** Maximum number of attempts if another client keeps creating and removing the node. */
 const MAX_ATTEMPTS = 5;
 
-export function planWrite(session: ZooKeeperSession, { path, data, create }: WriteRequest): CheckedPlan {
-  return {
-    async findRisks() {
-      const isNew = create && (await readStat(session, path)) === null;
-      return isNew ? findCreationRisks(session, path, data) : [];
-    },
-  };
-}
-
 /**
  * Writes the data. Rejects with `not-found` if the node does not exist and `create` is not set, and with `conflict` if
  * it has another version.
  */
 export async function writeNode(
   session: ZooKeeperSession,
-  { path, data, version, create, parents = false }: WriteRequest,
+  { path, data, version, create, parents = false, acl }: WriteRequest,
 ): Promise<WriteResult> {
   for (let attempt = 1; ; attempt += 1) {
     try {
@@ -58,14 +51,15 @@ export async function writeNode(
       if (!hasReason(error, 'no-node') || (create && attempt === MAX_ATTEMPTS)) throw error;
       if (!create) throw nodeMissingError(path, version, error);
     }
+    const acls = await chooseAcls(session, { path, acl, parents }, { acceptsAcl: true });
     try {
-      return { path, created: true, stat: await session.createWithStat(path, data) };
+      return { path, created: true, stat: await session.createWithStat(path, data, acls.acl) };
     } catch (error) {
       if (hasReason(error, 'node-exists')) continue;
       if (!hasReason(error, 'no-node')) throw error;
       if (!parents) throw parentMissingError(path, '--parents');
     }
-    await createParents(session, path);
+    await createParents(session, path, acls.parentAcl);
   }
 }
 
@@ -75,7 +69,7 @@ export async function writeNode(
  */
 export async function previewWrite(
   session: ZooKeeperSession,
-  { path, data, version, create, parents = false }: WriteRequest,
+  { path, data, version, create, parents = false, acl }: WriteRequest,
 ): Promise<WriteResult> {
   const size = requestSize(`${session.chroot ?? ''}${path}`, data);
   if (!(await session.acceptsRequestSize(size))) throw requestTooLargeError({ verb: 'set', path }, size);
@@ -93,6 +87,7 @@ export async function previewWrite(
       details: { reason: 'no-children-for-ephemerals', path },
     });
   }
+  await chooseAcls(session, { path, acl, parents }, { acceptsAcl: true });
   return { path, created: true, stat: placeholderStat(data.length) };
 }
 

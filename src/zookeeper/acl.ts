@@ -117,6 +117,10 @@ export function isUnmaskedAcl(acl: readonly AclEntry[]): boolean {
   return !acl.some(({ scheme, id }) => scheme === 'digest' && id.endsWith(':x'));
 }
 
+/** Masks the ids as ZooKeeper does. */
+export const maskDigests = (acl: readonly AclEntry[]): AclEntry[] =>
+  acl.map((entry) => (entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/s, ':x') } : entry));
+
 export const toAcl = (
   raw: readonly { readonly scheme: string; readonly id: string; readonly permissions: number }[],
 ): AclEntry[] => raw.map(({ scheme, id, permissions }) => ({ scheme, id, permissions: permissionsOf(permissions) }));

@@ -50,8 +50,8 @@ export interface ClientRequests {
   getAcl(path: string, done: Callback<RawAcl>): void;
   /** Returns the path of the created node. */
   create(path: string, data: Uint8Array, creation: CreateParameters, done: Callback<string>): void;
-  /** Creates a persistent node that is open to everybody. */
-  createWithStat(path: string, data: Uint8Array, done: Callback<WithStat>): void;
+  /** Creates a persistent node. */
+  createWithStat(path: string, data: Uint8Array, acl: readonly AclEntry[], done: Callback<WithStat>): void;
   set(path: string, data: Uint8Array, version: number, done: Callback<WithStat>): void;
   delete(path: string, version: number, done: Callback): void;
   setAcl(path: string, acl: readonly AclEntry[], version: number, done: Callback<WithStat>): void;

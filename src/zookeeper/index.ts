@@ -56,6 +56,7 @@ export {
   formatAclEntry,
   isOpenAcl,
   isWorldReadable,
+  maskDigests,
   isUnmaskedAcl,
   OPEN_ACL,
   parseAcl,
@@ -85,6 +86,7 @@ export {
   isExhaustedSequence,
   LAST_SEQUENCE,
   SEQUENCE_NUMBER,
+  nextSequenceOf,
 } from './sequence-numbers.js';
 export {
   parseConnections,

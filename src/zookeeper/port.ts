@@ -155,11 +155,11 @@ export interface ZooKeeperSession {
   /** Returns the path of the created node. Rejects with `not-found` if the parent does not exist. */
   create(path: string, data: Uint8Array, options?: CreateOptions): Promise<string>;
   /**
-   * Creates a persistent node that is open to everybody, and returns its stat. The stat is part of the server's reply,
-   * so the call succeeds even if the node is deleted or the connection is lost right afterwards. Servers before 3.5
-   * need a second request for the stat.
+   * Creates a persistent node, by default with an open ACL, and returns its stat. The stat is part of the server's
+   * reply, so the call succeeds even if the node is deleted or the connection is lost right afterwards. Servers before
+   * 3.5 need a second request for the stat.
    */
-  createWithStat(path: string, data: Uint8Array): Promise<Stat>;
+  createWithStat(path: string, data: Uint8Array, acl?: readonly AclEntry[]): Promise<Stat>;
   /** Sets the data of a node. With `version`, fails unless the node has that version. */
   set(path: string, data: Uint8Array, options?: { readonly version?: number }): Promise<Stat>;
   delete(path: string, options?: { readonly version?: number }): Promise<void>;

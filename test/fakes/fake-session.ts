@@ -345,11 +345,12 @@ class FakeSession implements port.ZooKeeperSession {
     });
   }
 
-  createWithStat(path: string, data: Uint8Array): Promise<port.Stat> {
+  createWithStat(path: string, data: Uint8Array, acl?: readonly port.AclEntry[]): Promise<port.Stat> {
     return this.#request('createWithStat', path, (full, tree) => {
       checkDepth(path, this.chroot);
       checkSize({ verb: VERBS.createWithStat, path }, requestSize(full, data));
-      return this.#stat(tree.create(full, data, {}, this.#caller));
+      if (acl) checkAcl({ verb: VERBS.createWithStat, path }, acl, this);
+      return this.#stat(tree.create(full, data, { acl }, this.#caller));
     });
   }
 

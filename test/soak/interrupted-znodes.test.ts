@@ -70,6 +70,7 @@ beforeAll(async () => {
     }),
   );
   const header = formatHeader({
+    parents: [],
     root: '/tree',
     exportedAt: new Date().toISOString(),
     firstZxid: null,

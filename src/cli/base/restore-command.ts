@@ -17,6 +17,7 @@ import { describeRisk } from '../render/risks.js';
 import type { RestoreArguments } from '../render/undo.js';
 import { describeRaisedVersions, versionWarnings } from '../render/versions.js';
 import { describeParent, listPaths, renderDifference } from '../render/znode.js';
+import { rejectionOf } from '../shared/review-risks.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from './write-tree-command.js';
 
@@ -56,7 +57,9 @@ export abstract class RestoreCommand extends WriteTreeCommand {
   ): Promise<RestoreOutcome> {
     const counters = counterOptions(flags);
     const count = this.#announceCounts(plan, prune, counters.counters === 'all');
-    const risks = await plan.findRisks();
+    const allRisks = await plan.findRisks();
+    const rejections = allRisks.flatMap((risk) => rejectionOf(risk, this.input) ?? []);
+    const risks = allRisks.filter((risk) => !rejectionOf(risk, this.input));
     const effects = { restore: count - plan.removalCount, remove: plan.removalCount };
     let versions = plan.previewVersions(counters.counterLimit);
     const preview = async (): Promise<WriteTreeCommandResult> => {
@@ -95,9 +98,10 @@ export abstract class RestoreCommand extends WriteTreeCommand {
       explainPlan();
       if (!this.isDryRun) await this.#rehearse(plan, counters);
     };
-    // Without changes nothing is confirmed, so the steps would not be shown.
-    if (count === 0) explainPlan();
+    // The steps are not shown without changes, or before a rejection. The explanation may name a narrower restore.
+    if (count === 0 || (rejections.length > 0 && !this.isDryRun)) explainPlan();
     const outcome = await this.execute({
+      rejections,
       showSteps: count === 0 ? undefined : showSteps,
       questions: count === 0 ? [] : [{ text: `${formatActions(effects, 'znode')} in "${path}"?`, noTerminalError }],
       preview,

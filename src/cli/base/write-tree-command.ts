@@ -1,11 +1,20 @@
 /** The base class of `znode import`, `cp` and `restore`, which write a tree and report the outcome. */
 import { ZkdError } from '../../errors.js';
-import type { Suggestion } from '../../runtime/text/suggestion.js';
-import type { CheckedWriteOptions, CounterReport, NodeAction, Risk, WriteTreeResult } from '../../znodes/index.js';
+import { withCleanUp } from '../../runtime/async/clean-up.js';
+import {
+  Scratch,
+  type CounterReport,
+  type NodeAction,
+  type TreeWritePlan,
+  type WriteHooks,
+  type WriteRequest,
+  type WriteTreeResult,
+} from '../../znodes/index.js';
 import { setExitCode } from '../exit-code.js';
+import type { WriteSettings } from '../flags/znode/write-tree.js';
 import { counterWarnings, describeRaisedCounters, REUSED_NUMBERS } from '../render/counters.js';
-import { describeRisk } from '../render/risks.js';
 import { describeParent, describeUnfinished, listPaths } from '../render/znode.js';
+import { reviewPlan } from '../shared/review-risks.js';
 import { showNodeProgress } from '../terminal/node-progress.js';
 import { SessionCommand } from './session-command.js';
 
@@ -22,23 +31,28 @@ export interface WriteTreeCommandResult extends WriteTreeResult {
   readonly skipped?: readonly string[];
 }
 
-type WriteHooks = Required<
-  Pick<CheckedWriteOptions, 'dryRun' | 'signal' | 'onNode' | 'onCounter' | 'onUnfinished' | 'onRisk'>
->;
-type Write = (options: WriteHooks & Pick<CheckedWriteOptions, 'onDangers'>) => Promise<WriteTreeResult>;
+type Write = (hooks: WriteHooks) => Promise<WriteTreeResult>;
 
 export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandResult> {
-  /** Writes the tree without a prompt. With `--dry-run`, shows what would be written. */
+  /** Plans the write, and applies it without a prompt. With `--dry-run`, shows what would be written. */
   protected async writeTree(
     step: string,
-    write: Write,
-    warnings: readonly Suggestion[] = [],
+    settings: WriteSettings,
+    makePlan: (request: WriteRequest) => Promise<TreeWritePlan>,
   ): Promise<WriteTreeCommandResult> {
-    const checkedWrite: Write = (options) => write({ ...options, onDangers: (risks) => this.#announceDangers(risks) });
-    const result = await this.execute({
-      warnings,
-      preview: () => this.#previewWrite(step, checkedWrite),
-      apply: () => this.applyWrite(step, checkedWrite),
+    const result = await withCleanUp(async (defer) => {
+      const scratch = new Scratch();
+      defer(() => scratch.close());
+      const reading = showNodeProgress(await this.output.progress(), 'read and check the source');
+      const plan = await makePlan({ ...settings, scratch, signal: this.interruption(), onRead: reading.onProgress });
+      const review = await reviewPlan(plan, this.input);
+      reading.done();
+      const write: Write = (hooks) => plan.write({ ...settings, ...hooks });
+      return this.execute({
+        ...review,
+        preview: () => this.#previewWrite(step, write),
+        apply: () => this.applyWrite(step, write),
+      });
     });
     if (result.kept > 0)
       this.output.printInfo('Existing nodes that differ were not changed; use --mode overwrite to overwrite them');
@@ -74,11 +88,6 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     for (const warning of counterWarnings(counters)) this.output.printWarning(warning);
   }
 
-  async #announceDangers(risks: readonly Risk[]): Promise<void> {
-    for (const risk of risks) this.output.printWarning(describeRisk(risk));
-    if (risks.length > 0) await this.changeOptions.allowCancelling?.();
-  }
-
   async #previewWrite(step: string, write: Write): Promise<WriteTreeCommandResult> {
     const steps: Step[] = [];
     const result = await this.#track(step, write, (path, action) => {
@@ -103,7 +112,6 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
         onNode?.(path, action);
       },
       onCounter: (path, current, expected) => onProgress(nodes, `counter of ${path} at ${current} of ${expected}`),
-      onRisk: (risk) => this.output.printWarning(describeRisk(risk)),
       onUnfinished: (paths) => this.output.printWarning(describeUnfinished(paths, 'Run the same command again')),
     }).catch((error: unknown) => {
       const counters = error instanceof ZkdError ? error.details['counters'] : undefined;

@@ -14,7 +14,7 @@ export const MOVE_LIMITS =
   'The znodes get new times and versions, container and TTL znodes become persistent, and watches stay at the old paths.';
 
 export function describeMoveSteps({ from, to, nodes, reason, parents, quotas }: MovePreview): string[] {
-  const parentSteps = parents.map((path) => `create the parent ${path}, open to everybody`);
+  const parentSteps = parents.map((path) => `create the parent ${path}`);
   const quotaSteps = (quotas ?? []).map((path) => `move the quota of ${path}`);
   const count = formatNodeCount(nodes);
   if (reason === null) return [...parentSteps, `move ${from} to ${to} in one transaction (${count})`, ...quotaSteps];

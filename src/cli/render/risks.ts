@@ -12,7 +12,8 @@ const EXPOSURE_CAUSES: Readonly<Record<ExposureCause, string>> = {
   'earlier-acl': 'the earlier ACL is open',
   'was-closed': 'the znode or a parent was closed at that time, and it is open now',
   'may-have-been-closed': 'zkd cannot know whether the znode was closed at that time, and it is open now',
-  'closed-in-file': 'its parent is closed in the file, but exists here with an open ACL',
+  'closed-in-source': 'its parent is closed in the source, but exists in the target with an open ACL',
+  'open-in-source': 'it would get the open ACL that it has in the source',
   'opened-since-preview': 'the ACL that protected the znode at the preview has been opened',
 };
 
@@ -42,8 +43,6 @@ export function describeRisk(risk: Risk, flags: readonly string[] = []): Suggest
       return `This would make the secret data of "${risk.path}" readable by everyone: ${EXPOSURE_CAUSES[risk.cause]}`;
     case 'opens-secrets':
       return 'Data that is secret now will be readable by everyone';
-    case 'open-child':
-      return `The new znode "${risk.path}" does not inherit the ACL that protects "${risk.parent}", so it is readable by everyone`;
     case 'ignored-acl':
       return `With --ignore-acl, everyone can read "${risk.path}", although its data is protected in the source`;
     case 'opened-meanwhile':
@@ -74,7 +73,7 @@ export function describeRisk(risk: Risk, flags: readonly string[] = []): Suggest
   }
 }
 
-/** Returns a warning for each risk of a plan. The command line never rejects a plan because of a risk. */
+/** Returns a warning for each risk of a plan that has no grounds for a rejection. */
 export async function listWarnings(plan: CheckedPlan, flags: readonly string[] = []): Promise<Suggestion[]> {
   const risks = await plan.findRisks();
   return risks.map((risk) => describeRisk(risk, flags));

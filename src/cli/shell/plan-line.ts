@@ -26,10 +26,13 @@ export interface LineRules {
 }
 
 const OUTPUT_FLAGS = ['--json', '--quiet', '-q', '--no-color'];
+/** The `create` of zkCli.sh inherits no ACL. */
+const OPEN_ACL_FLAG = ['--acl', 'world:anyone:cdrwa'];
 
 /** Returns the steps of a line, which are none for a comment. Throws `usage` if the shell cannot run the line. */
 export function planLine(line: string, rules: LineRules): Step[] {
-  const words = withoutProgram(splitWords(line));
+  const allWords = splitWords(line);
+  const words = withoutProgram(allWords);
   const texts = words.map(({ text }) => text);
   const [name] = texts;
   if (name === undefined) return [];
@@ -40,7 +43,7 @@ export function planLine(line: string, rules: LineRules): Step[] {
   const args = words.slice(1).filter(({ text }) => !OUTPUT_FLAGS.includes(text));
   // With a path, `history` is the `znode` command.
   const builtin = name === 'history' && args.length > 0 ? undefined : BUILTINS.get(name);
-  if (!builtin) return planCommands(words, ownWords, rules);
+  if (!builtin) return planCommands(words, ownWords, rules, words.length < allWords.length);
   const values = args.map((word) => (name === 'addauth' ? literalText(word) : word.text));
   rejectTargetFlags(ownWords, rules);
   checkArguments(name, builtin, values);
@@ -64,7 +67,12 @@ function helpStep(words: readonly string[], flags: readonly string[]): Step {
   return { name: 'help', builtin: BUILTINS.get('help') as Builtin, args, flags };
 }
 
-function planCommands(words: readonly Word[], ownWords: readonly string[], rules: LineRules): Step[] {
+function planCommands(
+  words: readonly Word[],
+  ownWords: readonly string[],
+  rules: LineRules,
+  hasProgram: boolean,
+): Step[] {
   const { catalog } = rules;
   return translate(words, catalog.takesValue).map((translation) => {
     const found = catalog.find(translation.words);
@@ -73,8 +81,15 @@ function planCommands(words: readonly Word[], ownWords: readonly string[], rules
     const { command, rest } = found;
     const isConfirmed = rules.yes || (rules.trustsZkCli && translation.isUnaskedInZkCli === true);
     const argv = isConfirmed && 'yes' in command.flags ? ['--yes', ...rest] : rest;
-    return { command, argv, translation };
+    const keepsOpenAcl = !hasProgram && command.id === 'create' && !hasOwnFlags(rest, ownWords);
+    return { command, argv: keepsOpenAcl ? [...OPEN_ACL_FLAG, ...argv] : argv, translation };
   });
+}
+
+/** Whether a `create` has an ACL, or a flag that zkCli.sh does not have. */
+function hasOwnFlags(args: readonly string[], ownWords: readonly string[]): boolean {
+  const isOwnFlag = (word: string): boolean => /^-(?![sect]+$)\D/.test(word) && !OUTPUT_FLAGS.includes(word);
+  return args.includes('--acl') || ownWords.some(isOwnFlag);
 }
 
 function rejectTargetFlags(words: readonly string[], { targetFlags }: LineRules): void {

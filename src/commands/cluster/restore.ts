@@ -6,7 +6,7 @@ import { restore, type RestoreResult, type UnpackOrigin } from '../../operations
 import type { DataOrigin } from '../../operations/data/index.js';
 import { RecoveryCommand } from '../../cli/base/recovery-command.js';
 import { runbookFlags } from '../../cli/flags/cluster/runbook.js';
-import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { dryRunFlag, runningApplicationFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { dataOriginOf, LOCATION_FLAGS, locationFlags } from '../../cli/flags/cluster/data-origin.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { logPointFlag } from '../../cli/flags/cluster/log-point.js';
@@ -41,6 +41,7 @@ const REPEATED_FLAGS = [
   'pull',
   'timeout',
   'yes',
+  'force',
   ...Object.keys(restoreSettingFlags),
 ];
 
@@ -137,6 +138,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
     ...runbookFlags,
     ...dryRunFlag,
     ...yesFlag,
+    ...runningApplicationFlag,
     ...advanced({
       ...restoreSettingFlags,
       'allow-downgrade': boolean({ summary: 'Accept an image with an older minor release than that of the data.' }),
@@ -179,6 +181,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
         before: flags.before,
         dryRun: flags['dry-run'],
         yes: flags.yes,
+        force: flags.force,
         replace: flags.replace,
         acceptDataLoss: flags['accept-data-loss'],
         allowDowngrade: flags['allow-downgrade'],
@@ -189,7 +192,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
         timeoutMs: flags.timeout,
         keepOnFailure: flags['keep-on-failure'],
       },
-      await this.upContext(),
+      { ...(await this.upContext()), showPlan: (steps) => this.output.print(steps) },
     );
     const target = name ?? ('cluster' in from ? from.cluster : result.backup.cluster);
     this.#showResult(target, result);

@@ -4,7 +4,6 @@ import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/znode/write-tr
 import { otherSideFlags } from '../../cli/flags/target/session.js';
 import { rejectTrailingSlash, znodePath } from '../../cli/flags/znode/znode.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
-import { listWarnings } from '../../cli/render/risks.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { isFolder } from '../../runtime/folders.js';
@@ -41,21 +40,12 @@ The copy is not atomic. If the command is interrupted, run it again.`;
     const { from, to } = args;
     const writeOptions = writeTreeOptions(flags);
     if (flags.mode !== 'create') rejectTrailingSlash(...this.invocation.rawArguments);
-    const onOpenParent = (path: string): void =>
-      this.output.printWarning(
-        `The parent "${path}" is protected in the source, but will be open to everybody in the copy: ` +
-          'zkd cannot read its ACL. To protect it, use "znode acl set"',
-      );
     return this.sessions
       .run(async (session) => {
         const otherSide = await this.sessions.connectSecondSide();
         const target = { session: otherSide?.session ?? session, path: to };
-        const plan = await planCopy({ session, path: from }, target, writeOptions);
-        const warnings = await listWarnings(plan);
-        return this.writeTree(
-          `copy ${from}`,
-          (options) => plan.write({ ...writeOptions, ...options, onOpenParent }),
-          warnings,
+        return this.writeTree(`copy ${from}`, writeOptions, (request) =>
+          planCopy({ session, path: from }, target, request),
         );
       })
       .catch(async (error: unknown) => {

@@ -1,17 +1,14 @@
 import { boolean } from '@oclif/core/flags';
-import { aclFlag, aclOf, dataArgument, dataFlag, pathArgument, readData } from '../../cli/flags/znode/znode.js';
+import { aclFlag, dataArgument, dataFlag, optionalAclOf, pathArgument, readData } from '../../cli/flags/znode/znode.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
-import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { isRedirected } from '../../cli/input/redirected-input.js';
-import { describeRisk } from '../../cli/render/risks.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { ignoreError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { CreateMode } from '../../zookeeper/index.js';
-import { holdNode, createNode, findCreationRisks } from '../../znodes/index.js';
+import { chooseAcls, createNode, holdNode } from '../../znodes/index.js';
 import { durationFlag } from '../../cli/flags/common/duration.js';
 import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
 
@@ -66,7 +63,13 @@ function explainKeeperError(error: unknown): unknown {
 }
 
 export default class ZnodeCreate extends SessionCommand<CreateResult> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'conflict',
+    'zookeeper-unavailable',
+    'denied',
+    'refused',
+  ];
   static override takesText = true;
   static override changes = true;
   static override summary = 'Create a znode and print its path.';
@@ -88,7 +91,7 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
   ];
   static override args = { ...pathArgument, ...dataArgument };
   static override flags = {
-    parents: boolean({ char: 'p', summary: 'Create missing parents, open to everyone.' }),
+    parents: boolean({ char: 'p', summary: 'Create missing parents.' }),
     ...dataFlag('ZKD_ZNODE_FILE'),
     sequential: boolean({ char: 's', summary: 'Append a sequence number to the name.' }),
     ephemeral: boolean({
@@ -117,7 +120,7 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
     this.isStream = !this.context.shell && this.invocation.isExplicit('ephemeral');
     const { args, flags } = await this.parse(ZnodeCreate);
     const mode = modeOf(flags);
-    const acl = aclOf(repeatedValues(flags.acl));
+    const acl = optionalAclOf(flags.acl);
     const data = await readData(
       { data: args.data, file: flags.file, isFileExplicit: this.invocation.isExplicit('file') },
       this.context.stdin,
@@ -128,20 +131,14 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
       parents: flags.parents,
       mode,
       ttlMs: flags.ttl,
-      ...(acl.length > 0 && { acl }),
+      acl,
     };
     return this.sessions.run(async (session) => {
-      const creating = createNode(session, request).catch((error: unknown) => {
+      const acls = await chooseAcls(session, request, { acceptsAcl: true, mayExist: !flags.sequential });
+      const path = await createNode(session, { ...request, ...acls }).catch((error: unknown) => {
         if (session.isKeeper) throw explainKeeperError(error);
         throw flags.ttl === undefined ? error : explainTtlError(error);
       });
-      // Nothing is asked here, so the check need not cost a round trip of its own.
-      const checking = acl.length > 0 ? undefined : findCreationRisks(session, args.path, request.data);
-      const [path, risks = []] = await Promise.all([
-        creating,
-        checking?.catch(ignoreError('A failed check must not hide that the znode was created')),
-      ]);
-      for (const risk of risks) this.output.printWarning(describeRisk(risk));
       this.#reportCreation(path, data);
       // In the shell, the shell's own session keeps an ephemeral znode.
       if (!flags.ephemeral || this.context.shell) return { path };

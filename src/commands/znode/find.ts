@@ -2,14 +2,14 @@ import { boolean } from '@oclif/core/flags';
 import { setExitCode } from '../../cli/exit-code.js';
 import type { Streamed } from '../../cli/output/output.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { dryRunFlag, runningApplicationFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { checkDeletionInput, queryFlags, queryOf } from '../../cli/flags/znode/find.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { decodeFlag, readOnlyFlag, rejectTrailingSlash, rootArgument } from '../../cli/flags/znode/znode.js';
 import { SearchHints } from '../../cli/hints/search.js';
 import { describeKeptMatches, renderMatch, renderPlannedTree, type FindDisplay } from '../../cli/render/find.js';
-import { listWarnings } from '../../cli/render/risks.js';
+import { reviewPlan } from '../../cli/shared/review-risks.js';
 import { describeRemovalCount } from '../../cli/render/znode.js';
 import { reportPartialAccess } from '../../cli/shared/partial-access.js';
 import { formatNodeCount, showNodeProgress } from '../../cli/terminal/node-progress.js';
@@ -97,6 +97,7 @@ export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
     }),
     ...dryRunFlag,
     ...yesFlag,
+    ...runningApplicationFlag,
     ...superUserFlag,
   };
 
@@ -106,6 +107,7 @@ export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
     const { args, flags, raw } = await this.parse(ZnodeFind);
     this.isStream = !flags.delete;
     if (flags.delete) checkDeletionInput(flags, raw);
+    if (flags.force && !flags.delete) throw new ZkdError('usage', '--force requires --delete');
     if (flags.delete && this.skipsPrompt) rejectTrailingSlash(...this.invocation.rawArguments);
     if (flags.lines && !flags.data) throw new ZkdError('usage', '--lines requires --data');
     const query = queryOf(flags);
@@ -174,7 +176,7 @@ export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
     const count = describeRemovalCount(plan);
     return this.execute({
       steps: plan.trees.map((tree) => renderPlannedTree(tree, search, this.output.style.stdout)),
-      warnings: await listWarnings(plan),
+      ...(await reviewPlan(plan, this.input)),
       questions: [{ text: `Remove the matches below "${path}" (${count})?` }],
       preview: () => {
         this.output.summarize(`${path}: matches would be removed, ${count}`);

@@ -1,22 +1,16 @@
 import { string as stringArg } from '@oclif/core/args';
 import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
-import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/znode/write-tree.js';
-import { rejectTrailingSlash, znodePath } from '../../cli/flags/znode/znode.js';
+import { writeTreeFlags, writeTreeOptions, type WriteSettings } from '../../cli/flags/znode/write-tree.js';
+import { newAclFlag, optionalAclOf, rejectTrailingSlash, znodePath } from '../../cli/flags/znode/znode.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
-import { listWarnings } from '../../cli/render/risks.js';
 import { listPaths } from '../../cli/render/znode.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { isFolder } from '../../runtime/folders.js';
 import { openInput } from '../../runtime/streams/open-input.js';
-import {
-  checkFolderFits,
-  planFolderImport,
-  planImport,
-  scanFolder,
-  type WriteTreeOptions,
-} from '../../znodes/index.js';
+import { checkFolderFits, planFolderImport, planImport, scanFolder } from '../../znodes/index.js';
+import type { AclEntry } from '../../zookeeper/index.js';
 
 export default class ZnodeImport extends WriteTreeCommand {
   static override exits: readonly ExitCodeName[] = [
@@ -50,25 +44,33 @@ export default class ZnodeImport extends WriteTreeCommand {
       ignoreStdin: true,
     }),
   };
-  static override flags = { ...writeTreeFlags, ...protectionYesFlag, ...superUserFlag };
+  static override flags = {
+    ...writeTreeFlags,
+    ...newAclFlag("ACL entry for the new znodes of a folder. Can be repeated. [default: the parent's ACL]"),
+    ...protectionYesFlag,
+    ...superUserFlag,
+  };
 
   async run(): Promise<WriteTreeCommandResult> {
     const { args, flags } = await this.parse(ZnodeImport);
     const writeOptions = writeTreeOptions(flags);
     if (flags.mode !== 'create') rejectTrailingSlash(this.invocation.rawArguments[1]);
-    if (args.file !== '-' && (await isFolder(args.file))) return this.#importFolder(args.file, args.path, writeOptions);
+    const acl = optionalAclOf(flags.acl);
+    if (acl && flags['ignore-acl']) throw new ZkdError('usage', '--acl cannot be used with --ignore-acl');
+    if (args.file !== '-' && (await isFolder(args.file)))
+      return this.#importFolder(args.file, args.path, writeOptions, acl);
+    if (acl) throw new ZkdError('usage', '--acl applies only to a folder, because an export has its own ACLs');
     const chunks = await openInput(args.file, this.context.stdin);
-    return this.sessions.run(async (session) => {
-      const plan = planImport(session, chunks, args.path, writeOptions);
-      const warnings = await listWarnings(plan);
-      return this.writeTree(`import ${args.file}`, (options) => plan.write({ ...writeOptions, ...options }), warnings);
-    });
+    return this.sessions.run((session) =>
+      this.writeTree(`import ${args.file}`, writeOptions, (request) => planImport(session, chunks, args.path, request)),
+    );
   }
 
   async #importFolder(
     folder: string,
     target: string | undefined,
-    writeOptions: WriteTreeOptions,
+    writeOptions: WriteSettings,
+    acl: readonly AclEntry[] | undefined,
   ): Promise<WriteTreeCommandResult> {
     if (target === undefined)
       throw new ZkdError('usage', `"${folder}" is a folder, so the PATH to write to is required`);
@@ -77,9 +79,9 @@ export default class ZnodeImport extends WriteTreeCommand {
     if (skipped.length > 0) this.output.printInfo(`Names that start with a dot are skipped: ${listPaths(skipped)}`);
     const result = await this.sessions.run(async (session) => {
       await checkFolderFits(session, scan, target);
-      const plan = planFolderImport(session, scan, target);
-      const warnings = await listWarnings(plan);
-      return this.writeTree(`import ${folder}`, (options) => plan.write({ ...writeOptions, ...options }), warnings);
+      return this.writeTree(`import ${folder}`, writeOptions, (request) =>
+        planFolderImport(session, scan, target, { ...request, acl }),
+      );
     });
     return { ...result, skipped };
   }

@@ -1,12 +1,12 @@
 import { boolean } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { dryRunFlag, runningApplicationFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { counterFlags, counterOptions } from '../../cli/flags/znode/write-tree.js';
-import { rejectTrailingSlash, znodePath } from '../../cli/flags/znode/znode.js';
+import { exposureFlag, rejectTrailingSlash, znodePath } from '../../cli/flags/znode/znode.js';
 import { counterWarnings } from '../../cli/render/counters.js';
 import { describeAtomicity, describeMoveSteps, describeUnfinishedMove, MOVE_LIMITS } from '../../cli/render/move.js';
-import { listWarnings } from '../../cli/render/risks.js';
+import { reviewPlan } from '../../cli/shared/review-risks.js';
 import { formatNodeCount, showNodeProgress } from '../../cli/terminal/node-progress.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { applyMove, planMove, type MovePlan, type MovePreview } from '../../znodes/index.js';
@@ -41,10 +41,12 @@ The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks
     to: znodePath({ description: 'New path of the tree, not its new parent.', required: true, ignoreStdin: true }),
   };
   static override flags = {
-    parents: boolean({ char: 'p', summary: 'Create missing parents of TO, open to everyone.' }),
+    parents: boolean({ char: 'p', summary: 'Create missing parents of TO.' }),
     ...counterFlags,
     ...dryRunFlag,
     ...yesFlag,
+    ...runningApplicationFlag,
+    ...exposureFlag,
     ...superUserFlag,
   };
 
@@ -64,7 +66,7 @@ The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks
         if (this.isDryRun || !preview.atomic) this.output.printInfo(MOVE_LIMITS);
         await this.execute({
           steps: describeMoveSteps(preview),
-          warnings: await listWarnings(plan),
+          ...(await reviewPlan(plan, this.input)),
           questions: preview.atomic ? [] : [{ text: `The move is ${atomicity}. Move "${from}" to "${to}"?` }],
           preview: () => undefined,
           apply: () => this.#move(session, plan),

@@ -11,12 +11,12 @@ import {
 } from '../../operations/history/index.js';
 import { parseLogPoint, type DataSource, type HistoryOrigin, type LogPoint } from '../../operations/data/index.js';
 import { RestoreCommand, type RestoreFlagValues, type RestoreOutcome } from '../../cli/base/restore-command.js';
-import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { dryRunFlag, runningApplicationFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { filesFlags, dataOriginOf, formatOriginFlags } from '../../cli/flags/cluster/data-origin.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { logPointFlag } from '../../cli/flags/cluster/log-point.js';
 import { counterFlags } from '../../cli/flags/znode/write-tree.js';
-import { pathArgument, rejectTrailingSlash } from '../../cli/flags/znode/znode.js';
+import { exposureFlag, pathArgument, rejectTrailingSlash } from '../../cli/flags/znode/znode.js';
 import {
   missingZxidError,
   noDeletionError,
@@ -123,6 +123,8 @@ Ephemeral znodes are not restored. Run the steps that it prints for Kafka, Solr 
     ...filesFlags,
     ...dryRunFlag,
     ...yesFlag,
+    ...runningApplicationFlag,
+    ...exposureFlag,
     ...advanced({
       'no-recursive': boolean({
         summary: 'Restore only PATH itself, and none of the znodes below it.',

@@ -1,9 +1,9 @@
 import { boolean } from '@oclif/core/flags';
-import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { dryRunFlag, runningApplicationFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { pathArgument, rejectTrailingSlash, versionFlag } from '../../cli/flags/znode/znode.js';
 import { explainWildcard, findWildcard, hasWildcard } from '../../cli/hints/wildcard.js';
-import { listWarnings } from '../../cli/render/risks.js';
+import { reviewPlan } from '../../cli/shared/review-risks.js';
 import { describeRemovalCount } from '../../cli/render/znode.js';
 import { formatNodeCount, showNodeProgress } from '../../cli/terminal/node-progress.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
@@ -64,6 +64,7 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
     ...missingOkFlag('the znode'),
     ...dryRunFlag,
     ...yesFlag,
+    ...runningApplicationFlag,
     ...superUserFlag,
   };
 
@@ -95,7 +96,7 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
 
   async #removeNode(session: ZooKeeperSession, path: string, version: number | undefined): Promise<RemovalCounts> {
     return this.execute<RemovalCounts>({
-      warnings: await listWarnings(planNodeRemoval(session, path)),
+      ...(await reviewPlan(planNodeRemoval(session, path), this.input)),
       preview: async () => {
         await checkNodeRemoval(session, path, version);
         this.output.summarize(`${path}: would be removed`);
@@ -128,7 +129,7 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
     // Without a prompt, nothing else says how many znodes running clients lose.
     if (yes && !this.isDryRun && ephemerals > 0) this.output.printInfo(`"${path}": ${describeRemovalCount(plan)}`);
     return this.execute({
-      warnings: await listWarnings(plan),
+      ...(await reviewPlan(plan, this.input)),
       questions: [{ text: `Remove "${path}" and everything below it (${describeRemovalCount(plan)})?` }],
       preview: () => {
         this.output.summarize(`${path}: would be removed, ${describeRemovalCount(plan)}`);

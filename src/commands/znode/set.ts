@@ -1,12 +1,19 @@
 import { boolean } from '@oclif/core/flags';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
-import { dataArgument, dataFlag, pathArgument, readData, versionFlag } from '../../cli/flags/znode/znode.js';
+import {
+  dataArgument,
+  dataFlag,
+  newAclFlag,
+  optionalAclOf,
+  pathArgument,
+  readData,
+  versionFlag,
+} from '../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { listWarnings } from '../../cli/render/risks.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { planWrite, previewWrite, writeNode, type WriteResult } from '../../znodes/index.js';
+import { previewWrite, writeNode, type WriteResult } from '../../znodes/index.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
 interface SetResult extends WriteResult {
@@ -14,7 +21,13 @@ interface SetResult extends WriteResult {
 }
 
 export default class ZnodeSet extends SessionCommand<SetResult> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'conflict',
+    'zookeeper-unavailable',
+    'denied',
+    'refused',
+  ];
   static override takesText = true;
   static override changes = true;
   static override summary = "Write a znode's data.";
@@ -38,7 +51,8 @@ export default class ZnodeSet extends SessionCommand<SetResult> {
   static override flags = {
     ...dataFlag('ZKD_ZNODE_FILE'),
     create: boolean({ summary: 'Create the znode if it does not exist.' }),
-    parents: boolean({ char: 'p', summary: 'Create the znode and its parents if needed, open to everyone.' }),
+    parents: boolean({ char: 'p', summary: 'Create the znode and its parents if needed.' }),
+    ...newAclFlag("ACL entry for a new znode. Can be repeated. [default: the parent's ACL]"),
     ...versionFlag('the data'),
     ...dryRunFlag,
     ...protectionYesFlag,
@@ -54,6 +68,9 @@ export default class ZnodeSet extends SessionCommand<SetResult> {
       const flag = parents ? '--parents' : '--create';
       throw new ZkdError('usage', `${flag} cannot be used with --version: a new znode has no version to compare`);
     }
+    const acl = optionalAclOf(flags.acl);
+    if (acl && !create)
+      throw new ZkdError('usage', '--acl requires --create or --parents: it applies only to a new znode');
     const input = await readData(
       { data: args.data, file: flags.file, isFileExplicit: this.invocation.isExplicit('file') },
       this.context.stdin,
@@ -64,10 +81,9 @@ export default class ZnodeSet extends SessionCommand<SetResult> {
       });
     }
     const data = this.context.shell?.convertData?.(input) ?? input;
-    const request = { path, data, version, create, parents };
+    const request = { path, data, version, create, parents, acl };
     return this.sessions.run(async (session) =>
       this.execute<SetResult>({
-        warnings: await listWarnings(planWrite(session, request)),
         preview: async () => {
           const { created, stat } = await previewWrite(session, request);
           const action = created

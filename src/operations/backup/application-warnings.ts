@@ -1,15 +1,18 @@
-/** Warns about the applications that lose their own data if a restore replaces the data in their ZooKeeper. */
+/** Finds the applications that lose their own data if a restore replaces the data in their ZooKeeper. */
 import {
   ApplicationCensus,
   applicationsNamed,
   describeSetback,
   describeUnknownSetback,
-  recognize,
+  findLiveProcesses,
+  runningApplicationError,
   STOP_ANY_APPLICATION,
+  type LiveProcess,
 } from '../../applications/index.js';
 import type { ActionContext } from '../../action-context.js';
 import { readEphemeralPaths, type RestoreTarget } from '../../cluster/index.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
+import type { ChangePlan } from '../../runtime/change.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
@@ -21,16 +24,41 @@ import type { NamedRequest } from './restore-request.js';
 /** The faults of the replaced data are not those of the restored data, so they are not reported with them. */
 const SILENT: StepObserver = { start() {}, end() {}, update() {}, warn() {} };
 
-export async function listApplicationWarnings(
+/** The description of a danger, and a running process that it concerns. */
+interface Finding {
+  readonly text: Suggestion;
+  readonly liveProcess?: LiveProcess | undefined;
+}
+
+/** Returns a warning for each endangered application, or a rejection if it is running and `force` is not set. */
+export async function reviewApplications(
+  request: NamedRequest,
+  plan: RestorePlan,
+  target: RestoreTarget,
+  context: ActionContext,
+): Promise<Required<Pick<ChangePlan<unknown>, 'warnings' | 'rejections'>>> {
+  const findings = await listFindings(request, plan, target, context);
+  const isAccepted = ({ liveProcess }: Finding): boolean => !liveProcess || request.force === true;
+  const refused = findings.filter((finding) => !isAccepted(finding));
+  return {
+    warnings: findings.filter(isAccepted).map(({ text }) => text),
+    rejections: refused.flatMap(({ text, liveProcess }) =>
+      liveProcess ? runningApplicationError(String(text), liveProcess) : [],
+    ),
+  };
+}
+
+async function listFindings(
   request: NamedRequest,
   { state, backup }: RestorePlan,
   target: RestoreTarget,
   context: ActionContext,
-): Promise<Suggestion[]> {
+): Promise<Finding[]> {
   const restored = state.visitor.census;
   // An unfinished restore may already have removed the members, but their clients are still waiting for them.
   if (target.exists || (target.earlier && request.replace)) return compareWithEnsemble(request.name, restored, context);
-  return mayGetFormerClients(request, backup.cluster) ? restored.applications.map(describeUnknownSetback) : [];
+  if (!mayGetFormerClients(request, backup.cluster)) return [];
+  return restored.applications.map((application) => ({ text: describeUnknownSetback(application) }));
 }
 
 /** A new ensemble with another name gets other ports than the original, unless the user chooses them. */
@@ -47,16 +75,22 @@ async function compareWithEnsemble(
   name: string,
   restored: ApplicationCensus,
   context: ActionContext,
-): Promise<Suggestion[]> {
+): Promise<Finding[]> {
   const ignoreFailure = ignoreError('A restore does not need the current data', {
     only: () => !context.signal.aborted,
   });
   const ephemeralPaths = await readEphemeralPaths(name, context).catch(ignoreFailure);
-  const connected = (ephemeralPaths ?? []).flatMap((path) => recognize(path)?.application ?? []);
+  const processes = findLiveProcesses(ephemeralPaths ?? []);
+  const connected = processes.map(({ application }) => application);
   const applications = applicationsNamed([...connected, ...restored.applications].map((each) => each.name));
-  if (applications.length === 0) return ephemeralPaths ? [] : [STOP_ANY_APPLICATION];
+  if (applications.length === 0) return ephemeralPaths ? [] : [{ text: STOP_ANY_APPLICATION }];
   const current = await takeCensusOfEnsemble(name, context).catch(ignoreFailure);
-  return current ? restored.findDangers(current).map(describeSetback) : applications.map(describeUnknownSetback);
+  if (current)
+    return restored.findDangers(current, processes).map((danger) => ({ ...danger, text: describeSetback(danger) }));
+  return applications.map((application) => ({
+    text: describeUnknownSetback(application),
+    liveProcess: processes.find((process) => process.application === application),
+  }));
 }
 
 function takeCensusOfEnsemble(name: string, context: ActionContext): Promise<ApplicationCensus> {

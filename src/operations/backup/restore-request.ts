@@ -10,6 +10,8 @@ export interface RestoreRequest {
   readonly dryRun: boolean;
   /** Confirms all questions in advance. */
   readonly yes: boolean;
+  /** Whether to replace the metadata of a running application. */
+  readonly force?: boolean;
   /** The name of the ensemble. It defaults to the name in the backup. */
   readonly name: string | undefined;
   /** Whether the name is not on the command line. */

@@ -36,7 +36,7 @@ import {
   type SaveOptions,
 } from './safety-backup.js';
 import { removeUnusedSource } from './save-source.js';
-import { listApplicationWarnings } from './application-warnings.js';
+import { reviewApplications } from './application-warnings.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { requireConsent } from '../../runtime/consent.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
@@ -109,16 +109,18 @@ async function executeRestore(
 ): Promise<RestoreResult> {
   const { name, dryRun, yes } = request;
   const { backup } = plan;
-  const warnings = await listApplicationWarnings(request, plan, target, context);
+  const { warnings, rejections } = await reviewApplications(request, plan, target, context);
   for (const warning of warnings) context.observer.warn(warning);
   // The command of `cluster run` knows its ensemble only from the variables, and may load any data into it.
   const isAtRisk = target.exists && request.replace && !target.isTemporary;
-  const hasAsked = isAtRisk && (await confirmOtherEnsemble(request, plan.owner, context));
+  const hasAsked = isAtRisk && rejections.length === 0 && (await confirmOtherEnsemble(request, plan.owner, context));
   const finished = earlier?.isFilled && (await finishRestore(request, plan, earlier, context));
   if (finished) return finished;
   const steps = describeSteps(request, plan, target);
   const change: ChangePlan<RestoreResult> = {
+    steps,
     warnings,
+    rejections,
     questions: plan.members.questions,
     async preview() {
       // Members that an interrupted restore has left stopped cannot be checked, and only a real run starts them.
@@ -130,7 +132,9 @@ async function executeRestore(
     apply: () => applyRestore(request, plan, target, context),
   };
   const allowCancelling = hasAsked ? undefined : context.allowCancelling;
-  return executeChange(change, { dryRun, yes, confirm: context.confirm, allowCancelling });
+  // Otherwise the caller shows the plan, which is part of the result.
+  const show = rejections.length > 0 ? context.showPlan : undefined;
+  return executeChange(change, { dryRun, yes, confirm: context.confirm, allowCancelling, show });
 }
 
 /**

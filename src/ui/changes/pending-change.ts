@@ -8,7 +8,7 @@ import { withoutFilter } from '../secret-filter.js';
 import { suggestsOnlyFlags } from '../../runtime/text/suggestion.js';
 import { makePlan, type RequestBody } from './make-plan.js';
 import type { AppliedChange, Plan, PlanContext, Preview, PreviewLine } from './plan.js';
-import { recheckSecrets, reviewRisks } from './risks.js';
+import { recheckRisks, reviewRisks } from './risks.js';
 
 const MAX_LINES = 100;
 const MAX_FAILURES = 100;
@@ -118,7 +118,7 @@ export class PendingChange {
       const preview = await this.#describe(plan);
       signal.throwIfAborted();
       this.#applyPlan = async () => {
-        await recheckSecrets(plan, context);
+        await recheckRisks(plan, context);
         return plan.apply();
       };
       this.#expiry = setTimeout(() => void this.discard(), PLAN_LIFETIME_MS).unref();

@@ -2,7 +2,7 @@
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { absolutePath, planCopy, planRevert, readTree, Scratch } from '../../znodes/index.js';
+import { absolutePath, checkCopyRoots, planCopy, planRevert, Scratch } from '../../znodes/index.js';
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
 import { rejectRisks } from './risks.js';
@@ -17,13 +17,17 @@ function unreadableError(path: string, part: string): ZkdError {
 export async function planTreeCopy(from: string, to: string, context: PlanContext): Promise<Plan> {
   const { session, signal, defer } = context;
   const command = cmd`zkd znode cp ${from} ${to}`;
-  const { findRisks } = await planCopy({ session, path: from }, { session, path: to }, { mode: 'create' });
+  const source = { session, path: from };
+  const target = { session, path: to };
   // Reject early, because reading the tree may take long.
-  rejectRisks(await findRisks(), { command }, context);
+  rejectRisks(await checkCopyRoots(source, target, { mode: 'create' }), { command }, context);
   const scratch = new Scratch();
   defer(() => scratch.close());
+  const copy = await planCopy(source, target, { mode: 'create', scratch, signal });
+  if (copy.failure) throw copy.failure.error;
   async function* readRecords() {
-    for await (const record of readTree(session, from, { signal })) {
+    for await (const record of copy.readRecords()) {
+      if (record.kind === 'ephemeral') continue;
       if (!record.data || !record.acl)
         throw unreadableError(absolutePath(from, record.path), record.data ? 'all of the ACL' : 'the data');
       yield record;
@@ -38,7 +42,7 @@ export async function planTreeCopy(from: string, to: string, context: PlanContex
     lines: linesOfWrite(plan),
     notes: ['The copy gets the data and the ACLs as they were at this preview. Ephemeral znodes are left out.'],
     command,
-    findRisks,
+    findRisks: copy.findRisks,
     async apply() {
       return `Copied to ${to}: ${formatNodeCount(await writePlan(plan, 'created', context))}`;
     },

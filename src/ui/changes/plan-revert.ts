@@ -60,6 +60,7 @@ async function planData(path: string, value: PastValue, data: Buffer, context: P
     diff: count > 0 ? { before, after } : undefined,
     notes: ['Its ACL and its children stay as they are.'],
     command,
+    isCommandUnchecked: true,
     commandNotes: isInline ? [] : [FILE_NOTE],
     async findRisks() {
       return [
@@ -83,7 +84,7 @@ async function planPastAcl(path: string, acl: readonly AclEntry[], context: Plan
   // The user has not typed this ACL, and may not have noticed that it is open.
   const asRestored = (risk: Risk): Risk =>
     risk.kind === 'opens-secrets' ? { kind: 'exposure', path, cause: 'earlier-acl' } : risk;
-  return { ...plan, findRisks: async () => (await plan.findRisks()).map(asRestored) };
+  return { ...plan, isCommandUnchecked: true, findRisks: async () => (await plan.findRisks()).map(asRestored) };
 }
 
 export async function planRevertedChange(path: string, id: string, context: PlanContext): Promise<Plan> {

@@ -16,6 +16,10 @@ async function checkUnchanged(session: ZooKeeperSession, path: string, previewed
   throw new ZkdError('conflict', `Nothing was written, because another client has ${verb} "${path}" since the preview`);
 }
 
+/** Like `znode set`, an upload writes what the user has chosen, even under a running application. */
+const asWarning = (risk: Risk): Risk =>
+  'danger' in risk ? { ...risk, danger: { ...risk.danger, liveProcess: undefined } } : risk;
+
 export async function planUpload(path: string, file: ChosenFile, { session }: PlanContext): Promise<Plan> {
   checkFileSize(file);
   const request = { path, data: file.content, version: undefined, create: false };
@@ -32,10 +36,11 @@ export async function planUpload(path: string, file: ChosenFile, { session }: Pl
     lineCount: 0,
     notes: ['The bytes are stored as they are, even if the current data is compressed.'],
     command: cmd`zkd znode set ${path} --file ${file.name} --version ${stat.version}`,
+    isCommandUnchecked: true,
     async findRisks() {
       const isOpened = wasSecret && !(await isSecret(session, path));
       const exposures: Risk[] = isOpened ? [{ kind: 'exposure', path, cause: 'opened-since-preview' }] : [];
-      return [...(await applications.findRisks('application-setback')), ...exposures];
+      return [...(await applications.findRisks('application-setback')).map(asWarning), ...exposures];
     },
     async apply() {
       await checkUnchanged(session, path, stat);

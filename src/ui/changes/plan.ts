@@ -64,6 +64,8 @@ export interface Plan extends CheckedPlan, Pick<Preview, 'summary' | 'count' | '
   readonly command: Advice;
   /** What the user has to know to run the command. */
   readonly commandNotes?: readonly string[];
+  /** Whether the command writes an explicit value, so that it refuses nothing and takes no override. */
+  readonly isCommandUnchecked?: boolean;
   /** Makes the planned changes and no others, and returns a summary. */
   readonly apply: () => Promise<string>;
 }

@@ -1,7 +1,8 @@
-/** Decides what the web UI does about the risks of a plan. It rejects some that the command line only warns about. */
+/** Decides what the web UI does about the risks of a plan. It refuses what the command refuses, and a few more. */
 import { describeRisk } from '../../cli/render/risks.js';
+import { rejectionOf } from '../../cli/shared/review-risks.js';
 import { ZkdError } from '../../errors.js';
-import { advice } from '../../runtime/text/suggestion.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { Risk } from '../../znodes/index.js';
 import type { Plan, PlanContext } from './plan.js';
 
@@ -12,27 +13,39 @@ interface Rejection {
 }
 
 const REJECTIONS: Readonly<Partial<Record<Risk['kind'], Rejection>>> = {
-  exposure: { code: 'refused', suggestsCommand: true },
   'target-exists': { code: 'conflict', suggestsCommand: true },
   'ephemeral-source': { code: 'refused', suggestsCommand: false },
   'no-admin': { code: 'denied', suggestsCommand: false },
 };
 
-type Alternative = Pick<Plan, 'command' | 'commandNotes'>;
+type Alternative = Pick<Plan, 'command' | 'commandNotes' | 'isCommandUnchecked'>;
 
 const textOf = (risk: Risk, { ui }: PlanContext): string => ui.renderSuggestions([describeRisk(risk)]).join('\n');
 
+function suggestCommand({ command, commandNotes = [] }: Alternative, flags: readonly string[] = []): Suggestion[] {
+  const withFlags = command.mapCommands((words) => [...words, ...flags]);
+  return ['If that is what you want, use the command:', withFlags, ...commandNotes];
+}
+
+/** Throws for the first risk that the command refuses. The web UI has no override. */
+function throwRejections(risks: readonly Risk[], plan: Alternative): void {
+  const rejections = risks.flatMap((risk) => rejectionOf(risk, {}) ?? []);
+  const [first] = rejections;
+  if (!first) return;
+  const overrides = new Set(rejections.map(({ details }) => String(details['override'])));
+  throw first.with({ suggestions: suggestCommand(plan, plan.isCommandUnchecked ? [] : [...overrides]) });
+}
+
 /** Throws for the first risk that the web UI does not accept. */
 export function rejectRisks(risks: readonly Risk[], plan: Alternative, context: PlanContext): void {
-  const { command, commandNotes = [] } = plan;
   for (const risk of risks) {
     const rejection = REJECTIONS[risk.kind];
     if (!rejection) continue;
-    const useCommand = ['If that is what you want, use the command:', advice`${command}`, ...commandNotes];
     throw new ZkdError(rejection.code, textOf(risk, context), {
-      suggestions: rejection.suggestsCommand ? useCommand : [],
+      suggestions: rejection.suggestsCommand ? suggestCommand(plan) : [],
     });
   }
+  throwRejections(risks, plan);
 }
 
 export function warnOfRisks(risks: readonly Risk[], context: PlanContext): void {
@@ -46,10 +59,8 @@ export async function reviewRisks(plan: Plan, context: PlanContext): Promise<voi
   warnOfRisks(risks, context);
 }
 
-/** Rejects if an ACL has changed since the preview, so that the plan would now expose a secret. */
-export async function recheckSecrets(plan: Plan, context: PlanContext): Promise<void> {
+/** Rejects if an ACL has changed or an application has started since the preview, so that the plan is now refused. */
+export async function recheckRisks(plan: Plan, context: PlanContext): Promise<void> {
   await context.session.sync('/');
-  const risks = await plan.findRisks();
-  const exposures = risks.filter(({ kind }) => kind === 'exposure');
-  rejectRisks(exposures, plan, context);
+  throwRejections(await plan.findRisks(), plan);
 }

@@ -6,8 +6,8 @@ import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../errors.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { absolutePath, exportTree, isWithin, type LiveRecord } from '../../znodes/index.js';
-import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { absolutePath, exportTree, isWithin, type LiveRecord, type SourceParent } from '../../znodes/index.js';
+import { maskDigests, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { fileNameOf } from '../files.js';
 import { hiddenDataError, isDataHidden } from '../secret-filter.js';
 import type { Download } from './download.js';
@@ -53,6 +53,12 @@ async function* requireComplete(records: Records, root: string, session: ZooKeep
   }
 }
 
+/** An import must recognize that the hashes are missing. */
+const filterParent = (parent: SourceParent): SourceParent => ({
+  ...parent,
+  acl: parent.acl && maskDigests(parent.acl),
+});
+
 export function downloadExport(root: string): Download {
   const fileName = `${fileNameOf(root)}.jsonl`;
   return {
@@ -61,7 +67,7 @@ export function downloadExport(root: string): Download {
     async run({ session, readZxid, signal, send }) {
       const write = (text: string, nodes: number): Promise<void> => send({ text, nodes });
       const filter = (records: Records): Records => requireComplete(records, root, session);
-      const { nodes, bytes } = await exportTree(session, root, write, { filter, readZxid, signal });
+      const { nodes, bytes } = await exportTree(session, root, write, { filter, filterParent, readZxid, signal });
       return `${formatNodeCount(nodes)}, ${formatCount(bytes, 'byte')} of data`;
     },
   };

@@ -2,18 +2,22 @@
 import { readFile } from 'node:fs/promises';
 import { messageOf, ZkdError } from '../../errors.js';
 import { MIB } from '../../runtime/bytes.js';
+import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import {
   checkDepth,
   joinPath,
   NULL_DATA,
   OPEN_ACL,
   requestSize,
+  type AclEntry,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
-import { ExposureCheck, type ImportPlan } from '../transfer/exposure-check.js';
+import { AclInheritance, inheritAcl } from '../transfer/inherit-acl.js';
+import { planTreeWrite, type TreeWritePlan, type WriteRequest, type WriteSource } from '../transfer/plan-write.js';
 import { EMPTY_OR_NULL } from '../transfer/record-format.js';
 import { reservedPathError } from '../transfer/write-tree-errors.js';
 import type { PlannedRecord } from '../transfer/write-tree-options.js';
+import { CONCURRENCY } from '../tree/pace.js';
 import { absolutePath, isReserved } from '../tree/tree-path.js';
 import { rejectProblems, type DataFile, type FolderEntry, type FolderScan } from './scan-folder.js';
 
@@ -25,22 +29,36 @@ interface SizedFile {
   readonly requestBytes: number;
 }
 
+type Acl = readonly AclEntry[];
+
+interface FolderRequest extends WriteRequest {
+  /** The ACL of the new znodes. By default, each inherits that of its parent. */
+  readonly acl?: Acl | undefined;
+}
+
 /**
  * Plans to write a scanned folder to `target`. Existing znodes keep their ACLs, and also their data if their folder has
  * no data file. A mirror keeps the znodes of hidden files.
  */
-export function planFolderImport(
+export async function planFolderImport(
   session: ZooKeeperSession,
   { entries, hidden }: FolderScan,
   target: string,
-): ImportPlan {
-  const excluded = new Set(hidden.map((path) => absolutePath(target, path)));
-  const check = new ExposureCheck({ session, path: target }, true);
-  const hasData = entries.some(({ file }) => file !== undefined && file.size > 0);
-  return {
-    findRisks: () => check.findRisks({ isSecret: false, hasData }),
-    write: (options) => check.write(readRecords(entries), { ...options, ignoreAcl: true, excluded }),
+  request: FolderRequest,
+): Promise<TreeWritePlan> {
+  const acl = request.ignoreAcl === true ? OPEN_ACL : request.acl;
+  const acls = new Map<string, Acl>();
+  const inheritance = new AclInheritance(session, { acceptsAcl: true, mayExist: true });
+  await forEachConcurrently(entries, CONCURRENCY, async ({ path }) => {
+    request.signal?.throwIfAborted();
+    acls.set(path, acl ?? (await inheritance.aclOf(absolutePath(target, path))));
+  });
+  const source: WriteSource = {
+    readRecords: () => readRecords(entries, acls),
+    parentAcl: (path) => inheritAcl(session, path, { fallback: acl, acceptsAcl: true }),
+    excluded: new Set(hidden.map((path) => absolutePath(target, path))),
   };
+  return planTreeWrite(source, { session, path: target }, request);
 }
 
 /** Rejects if the servers would not accept all files of the folder. */
@@ -80,10 +98,13 @@ async function findOversized(session: ZooKeeperSession, files: readonly SizedFil
   return largestFirst.slice(0, rejectedCount);
 }
 
-async function* readRecords(entries: readonly FolderEntry[]): AsyncGenerator<PlannedRecord, void, undefined> {
+async function* readRecords(
+  entries: readonly FolderEntry[],
+  acls: ReadonlyMap<string, Acl>,
+): AsyncGenerator<PlannedRecord, void, undefined> {
   for (const { path, file } of entries) {
     const data = file ? await readData(file) : NULL_DATA;
-    yield { path, data, isDataKept: !file, acl: OPEN_ACL, kind: 'persistent', ttlMs: null, stat: null };
+    yield { path, data, isDataKept: !file, acl: acls.get(path) ?? null, kind: 'persistent', ttlMs: null, stat: null };
   }
 }
 

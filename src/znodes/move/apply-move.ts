@@ -92,11 +92,11 @@ async function moveStepwise(session: ZooKeeperSession, plan: MovePlan, options: 
 }
 
 /** Creates the marker. Rejects if the target was created after the plan, because the copy would be merged into it. */
-async function startMove(session: ZooKeeperSession, { preview }: MovePlan): Promise<void> {
+async function startMove(session: ZooKeeperSession, { preview, parentAcl }: MovePlan): Promise<void> {
   const { to, reason } = preview;
   await session.sync('/');
   if (reason !== 'copy' && (await readStat(session, to)) !== null) throw changedMeanwhileError(to);
-  await createMarker(session, preview);
+  await createMarker(session, preview, parentAcl);
 }
 
 async function copySource(

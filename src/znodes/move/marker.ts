@@ -4,7 +4,7 @@
  */
 import { ZkdError } from '../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
-import { joinPath, unlessMissing, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { joinPath, unlessMissing, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { createNode } from '../create.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
@@ -34,9 +34,13 @@ export async function hasMarker(session: ZooKeeperSession, { from, to }: MovePat
 }
 
 /** Creates the marker, and the missing parents of the target. */
-export async function createMarker(session: ZooKeeperSession, { from, to }: MovePaths): Promise<void> {
+export async function createMarker(
+  session: ZooKeeperSession,
+  { from, to }: MovePaths,
+  parentAcl: readonly AclEntry[],
+): Promise<void> {
   const data = Buffer.from(JSON.stringify({ format: FORMAT, version: VERSION, from: serverPathOf(session, from) }));
-  await createNode(session, { path: markerPathOf(to), data, parents: true });
+  await createNode(session, { path: markerPathOf(to), data, parents: true, parentAcl });
 }
 
 const serverPathOf = (session: ZooKeeperSession, path: string): string => joinPath(session.chroot ?? '/', path);

@@ -9,6 +9,7 @@ import {
   OPEN_ACL,
   parentPath,
   transactionSize,
+  type AclEntry,
   type TransactionStep,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
@@ -16,12 +17,13 @@ import { parentMissingError } from '../create.js';
 import type { SessionOpener } from '../quota/quota-store.js';
 import { DEFAULT_COUNTER_LIMIT, type CounterScope } from '../transfer/counters.js';
 import { resumeImporterIdentity } from '../transfer/importer-key.js';
+import { inheritAcl } from '../transfer/inherit-acl.js';
 import { findRemovalDangers } from '../tree/application-check.js';
 import { accessDeniedError } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 import type { Revision } from '../tree/revision.js';
 import type { CheckedPlan, Risk } from '../tree/risk.js';
-import { findTransferExposure, isClosed } from '../tree/secrecy.js';
+import { hasClosedAncestor } from '../tree/secrecy.js';
 import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
 import { findMismatches } from './compare-copy.js';
 import { planCounterSteps } from './counter-steps.js';
@@ -31,7 +33,7 @@ import { ChildPermissions } from './permissions.js';
 import { readSource, type MoveSource, type UsedCounter } from './read-source.js';
 
 export interface MoveRequest extends MovePaths {
-  /** Whether to create missing parents of the target: empty, and open to everybody. */
+  /** Whether to create missing parents of the target. They are empty, and inherit their ACL. */
   readonly parents: boolean;
   /** Default: `created`. With `all`, the source stays if any counter cannot be kept. */
   readonly counters?: CounterScope;
@@ -70,6 +72,7 @@ export interface MovePlan extends CheckedPlan {
   readonly counters: CounterScope;
   readonly counterLimit: number;
   readonly moveQuotas: () => Promise<void>;
+  readonly parentAcl: readonly AclEntry[];
 }
 
 /** What is left of a source that an interrupted move has already removed. */
@@ -78,6 +81,7 @@ const REMOVED_SOURCE: MoveSource = {
   bytes: 0,
   steps: undefined,
   hasRestrictedParent: false,
+  openData: undefined,
   usedCounters: [],
 };
 
@@ -97,11 +101,12 @@ export async function planMove(
   if (!hasSource && !(isUnfinished && hasTarget)) throw missingSourceError(request, hasTarget);
   if (hasTarget) await checkTarget(session, request, isUnfinished);
   const parents = await findParentsToCreate(session, request);
+  const parentAcl = parents[0] === undefined ? OPEN_ACL : await inheritAcl(session, parents[0]);
 
   const permissions = new ChildPermissions(session);
   const source = hasSource ? await readSource(session, request, permissions, signal) : REMOVED_SOURCE;
   const parentSteps = parents.map((path): TransactionStep => {
-    return { kind: 'create', path, data: Buffer.alloc(0), acl: OPEN_ACL };
+    return { kind: 'create', path, data: Buffer.alloc(0), acl: parentAcl };
   });
   const treeSteps = source.steps && [...parentSteps, ...source.steps];
   const raised = source.usedCounters.filter(({ gap }) => counters !== 'none' && gap <= counterLimit);
@@ -137,13 +142,30 @@ export async function planMove(
   const preview = { from, to, nodes: revisions.size, bytes, atomic, reason, parents, resetCounters, quotas };
   const countersAtRisk = counters === 'none' ? [] : resetCounters;
   const findRisks = async (): Promise<Risk[]> => {
-    // An unfinished move may have removed its source already.
-    const isRootOpen = hasSource && !(await isClosed(session, from));
-    const exposure = await findTransferExposure({ session, path: from }, { session, path: to }, isRootOpen);
+    const exposure = await findExposure(session, request, source);
     const dangers = await findRemovalDangers(session, revisions.keys());
     return [...dangers, ...exposure, ...findLosses(countersAtRisk, quotas)];
   };
-  return { preview, revisions, steps: atomic ? steps : undefined, counters, counterLimit, moveQuotas, findRisks };
+  return {
+    preview,
+    revisions,
+    steps: atomic ? steps : undefined,
+    counters,
+    counterLimit,
+    moveQuotas,
+    parentAcl,
+    findRisks,
+  };
+}
+
+/** The znodes keep their ACLs, so data becomes public only if it leaves a closed parent. */
+async function findExposure(
+  session: ZooKeeperSession,
+  { from, to }: MovePaths,
+  { openData }: MoveSource,
+): Promise<Risk[]> {
+  if (openData === undefined || !(await hasClosedAncestor(session, from))) return [];
+  return (await hasClosedAncestor(session, to)) ? [] : [{ kind: 'exposure', path: openData, cause: 'leaves-parent' }];
 }
 
 /** Returns what this particular move does not keep. */

@@ -4,6 +4,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import {
   checkDepth,
   isUnmaskedAcl,
+  isWorldReadable,
   MAX_TRANSACTION_BYTES,
   readNextSequence,
   parentPath,
@@ -15,7 +16,7 @@ import { isSequentialChild } from '../transfer/implied-counter.js';
 import { finalAclOf } from '../transfer/temporary-acl.js';
 import { accessDeniedError } from '../tree/failures.js';
 import { revisionOf, type Revision } from '../tree/revision.js';
-import { absolutePath, relativePath } from '../tree/tree-path.js';
+import { absolutePath, isWithin, relativePath } from '../tree/tree-path.js';
 import { walk } from '../tree/walk.js';
 import type { MovePaths } from './marker.js';
 import type { ChildPermissions } from './permissions.js';
@@ -39,6 +40,8 @@ export interface MoveSource {
   readonly steps: readonly TransactionStep[] | undefined;
   /** Whether a parent has an ACL that does not let this session create children. */
   readonly hasRestrictedParent: boolean;
+  /** The first znode whose data no ACL within the tree protects. */
+  readonly openData: string | undefined;
   readonly usedCounters: readonly UsedCounter[];
 }
 
@@ -55,6 +58,8 @@ export async function readSource(
   let bytes = 0;
   let stepBytes = 0;
   let hasRestrictedParent = false;
+  let closedRoot: string | undefined;
+  let openData: string | undefined;
   for await (const { path, stat, data, acl } of walk(session, from, { withData: true, withAcl: true, signal })) {
     if (!stat || !data || !acl) throw accessDeniedError('reading the data', path);
     if (stat.kind === 'ephemeral') throw ephemeralError(from, path);
@@ -66,6 +71,8 @@ export async function readSource(
       if (!(await permissions.allows('delete', path, acl))) throw accessDeniedError('removing the children', path);
       hasRestrictedParent ||= !(await permissions.allows('create', path, finalAclOf(acl)));
     }
+    if (closedRoot === undefined || !isWithin(closedRoot, path)) closedRoot = isWorldReadable(acl) ? undefined : path;
+    if (closedRoot === undefined && data.length > 0) openData ??= path;
     revisions.set(path, revisionOf(stat));
     const nextSequence = await readNextSequence(session, path, stat);
     const gap = nextSequence - stat.numChildren;
@@ -85,7 +92,7 @@ export async function readSource(
     stepBytes += stepSize(create, session.chroot ?? '') + stepSize(remove, session.chroot ?? '');
   }
   const steps = stepBytes > MAX_TRANSACTION_BYTES ? undefined : [...creates, ...deletes.toReversed()];
-  return { revisions, bytes, steps, hasRestrictedParent, usedCounters: [...usedCounters.values()] };
+  return { revisions, bytes, steps, hasRestrictedParent, openData, usedCounters: [...usedCounters.values()] };
 }
 
 function ephemeralError(from: string, path: string): ZkdError {

@@ -20,13 +20,13 @@ export async function findClosedParents(session: ZooKeeperSession, paths: Iterab
     if (!parent) return;
     if (parent.kind === 'ephemeral') closed.push({ path, reason: 'ephemeral' });
     else if (session.isSuperUser || allowsEverybody(parent.acl ?? [], 'create')) return;
-    else if (await isDenied(session, path)) closed.push({ path, reason: 'denied' });
+    else if (await deniesChildren(session, path)) closed.push({ path, reason: 'denied' });
   });
   return closed.sort((a, b) => comparePaths(a.path, b.path));
 }
 
 /** Only the servers know whom an ACL entry matches. A transaction that creates the same child twice always fails. */
-async function isDenied(session: ZooKeeperSession, parent: string): Promise<boolean> {
+export async function deniesChildren(session: ZooKeeperSession, parent: string): Promise<boolean> {
   const path = joinPath(parent, 'zkd-probe');
   const create: TransactionStep = { kind: 'create', path, data: Buffer.alloc(0), acl: OPEN_ACL };
   try {

@@ -1,135 +1,77 @@
 /** Copies a tree to another path or to another ensemble. */
-import { hasReason, ZkdError } from '../../errors.js';
-import {
-  isUnmaskedAcl,
-  isWorldReadable,
-  OPEN_ACL,
-  readNextSequence,
-  type AclEntry,
-  type Stat,
-} from '../../zookeeper/index.js';
-import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
-import { writeTree } from './write-tree.js';
-import { ExposureCheck, type CheckedWriteOptions } from './exposure-check.js';
-import { readTree } from './read-tree.js';
-import { reservedPathError } from './write-tree-errors.js';
+import { ZkdError } from '../../errors.js';
+import type { Stat } from '../../zookeeper/index.js';
+import { Scratch } from '../spool/scratch.js';
 import { readStat } from '../tree/removal-guard.js';
-import type { CheckedPlan, Risk } from '../tree/risk.js';
-import { findTransferExposure, isClosed, isSecret, listPathsToRoot, type TreeLocation } from '../tree/secrecy.js';
+import type { Risk } from '../tree/risk.js';
+import { isSecret, type TreeLocation } from '../tree/secrecy.js';
 import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
-import { ignoreError } from '../../runtime/ignore-error.js';
+import {
+  planTreeWrite,
+  type TreeWritePlan,
+  type WriteHooks,
+  type WriteRequest,
+  type WriteSource,
+} from './plan-write.js';
+import { readTree } from './read-tree.js';
+import { findSourceAcl, findSourceCounter, readSourceParents } from './source-parents.js';
+import { storeRecords, type RecordList } from './store-records.js';
+import { reservedPathError } from './write-tree-errors.js';
+import type { WriteTreeResult } from './write-tree-options.js';
 
-interface ParentCallbacks {
-  /** Called for a created parent that gets an open ACL, because its ACL in the source cannot be read completely. */
-  readonly onOpenParent: (path: string) => void;
+type CopyRequest = Pick<WriteRequest, 'mode' | 'ephemerals' | 'ignoreAcl'>;
+
+/**
+ * Reads the tree, and plans to copy its data, ACLs, kinds and times to live, but not versions and timestamps. Each node
+ * is copied in the state it has when it is read.
+ */
+export async function planCopy(
+  from: TreeLocation,
+  to: TreeLocation,
+  request: WriteRequest,
+): Promise<TreeWritePlan & RecordList> {
+  const rootRisks = await checkCopyRoots(from, to, request);
+  const stored = await storeRecords(
+    readTree(from.session, from.path, { ephemerals: true, signal: request.signal }),
+    request,
+  );
+  const parents = await readSourceParents(from.session, from.path);
+  const source: WriteSource = {
+    ...stored,
+    parentAcl: (path) => findSourceAcl(parents, path),
+    parentCounter: (path) => findSourceCounter(parents, path),
+    origin: { root: from.path, isSecret: () => isSecret(from.session, from.path) },
+  };
+  const plan = await planTreeWrite(source, to, request);
+  return { ...plan, ...stored, findRisks: async () => [...rootRisks, ...(await plan.findRisks())] };
 }
 
-type CopyRequest = Pick<WriteTreeOptions, 'mode' | 'ephemerals' | 'ignoreAcl'>;
-type CopyOptions = CheckedWriteOptions & Partial<ParentCallbacks>;
-
-interface CopyPlan extends CheckedPlan {
-  /**
-   * Copies data, ACLs, kinds and times to live, but not versions and timestamps. Has the same guarantees as {@link
-   * writeTree}. Not atomic: each node is copied in the state it has when it is read.
-   */
-  readonly write: (options: Omit<CopyOptions, keyof CopyRequest>) => Promise<WriteTreeResult>;
+/** Copies a tree whose risks were already considered. */
+export async function copyTree(
+  from: TreeLocation,
+  to: TreeLocation,
+  options: CopyRequest & WriteHooks,
+): Promise<WriteTreeResult> {
+  const scratch = new Scratch();
+  try {
+    const plan = await planCopy(from, to, { ...options, scratch });
+    return await plan.write(options);
+  } finally {
+    scratch.close();
+  }
 }
 
-/** Rejects paths that can never be copied. The plan does not read the tree, which may be large. */
-export async function planCopy(from: TreeLocation, to: TreeLocation, request: CopyRequest): Promise<CopyPlan> {
+/** Rejects paths that can never be copied, and returns the risks that the two roots show. */
+export async function checkCopyRoots(from: TreeLocation, to: TreeLocation, request: CopyRequest): Promise<Risk[]> {
   await rejectOverlap(from, to, request.mode === 'mirror');
   if (isReserved(from.path, from.session))
     throw copyRefusedError(`Znode "${from.path}" cannot be copied: ZooKeeper keeps its own data there`, from, to);
   if (isReserved(to.path, to.session)) throw reservedPathError(to.path);
-  // A caller may hold the tree as it was at the first call, so later calls check only the ACLs of the parents again.
-  let reading: Promise<CopyFacts> | undefined;
-  const check = request.ignoreAcl === true ? new ExposureCheck(to, true) : undefined;
-  return {
-    async findRisks() {
-      reading ??= readFacts(from, to, request);
-      const { risks, isOpen, hasData } = await reading;
-      if (check)
-        return [...risks, ...(await check.findRisks({ isSecret: await isSecret(from.session, from.path), hasData }))];
-      return [...risks, ...(await findTransferExposure(from, to, isOpen))];
-    },
-    write: (options) => writeCopy(from, to, { ...request, ...options }, check),
-  };
-}
-
-/** Copies a tree whose risks were already considered. */
-export async function copyTree(from: TreeLocation, to: TreeLocation, options: CopyOptions): Promise<WriteTreeResult> {
-  const plan = await planCopy(from, to, options);
-  return plan.write(options);
-}
-
-interface CopyFacts {
-  readonly risks: readonly Risk[];
-  /** Whether the copy gets no protection of its own, although the user has not asked for that with `ignoreAcl`. */
-  readonly isOpen: boolean;
-  /** Whether any znode of the copy may have data. */
-  readonly hasData: boolean;
-}
-
-async function readFacts(from: TreeLocation, to: TreeLocation, request: CopyRequest): Promise<CopyFacts> {
   const [source, target] = await Promise.all([readStat(from.session, from.path), readStat(to.session, to.path)]);
-  if (source === null) return { risks: [], isOpen: false, hasData: false };
+  if (source === null) return [];
   if (source !== 'denied' && source.kind === 'ephemeral' && request.ephemerals !== true)
-    return { risks: [{ kind: 'ephemeral-source', path: from.path }], isOpen: false, hasData: false };
-  const risks: Risk[] = [];
-  if (target !== null && request.mode === 'create') risks.push({ kind: 'target-exists', path: to.path });
-  const hasData = source !== 'denied' && (source.dataLength > 0 || source.numChildren > 0);
-  if (request.ignoreAcl === true) return { risks, isOpen: false, hasData };
-  const isProtected = (await isClosed(from.session, from.path)) || (await getsClosedParent(from, to));
-  return { risks, isOpen: !isProtected, hasData };
-}
-
-/** Whether the copy creates a parent that gets a closed ACL from the source's parent with the same path. */
-async function getsClosedParent(from: TreeLocation, to: TreeLocation): Promise<boolean> {
-  const commonParents = listPathsToRoot(to.path).filter((path) => path !== to.path && isParentOf(from, path));
-  for (const path of commonParents) {
-    if ((await readStat(to.session, path)) !== null) return false;
-    if (!isWorldReadable(await readParentAcl(from, path, {}))) return true;
-  }
-  return false;
-}
-
-const isParentOf = (tree: TreeLocation, path: string): boolean => path !== tree.path && isWithin(path, tree.path);
-
-function writeCopy(
-  from: TreeLocation,
-  to: TreeLocation,
-  options: CopyOptions,
-  check: ExposureCheck | undefined,
-): Promise<WriteTreeResult> {
-  const { ephemerals = false, signal } = options;
-  const records = readTree(from.session, from.path, { ephemerals: true, signal });
-  const parentAcl = (path: string): Promise<readonly AclEntry[]> | readonly AclEntry[] =>
-    isParentOf(from, path) && options.ignoreAcl !== true ? readParentAcl(from, path, options) : OPEN_ACL;
-  const readParentCounter = (path: string): Promise<number | undefined> => readCounterAbove(from, path);
-  const writeOptions = { ...options, ephemerals, parentAcl, readParentCounter };
-  return check ? check.write(records, writeOptions) : writeTree(to.session, to.path, records, writeOptions);
-}
-
-/**
- * Reads the ACL of one of the source tree's parents, so that the parent with the same path in the target can get it. If
- * the ACL cannot be read completely, calls `onOpenParent` and returns an open ACL.
- */
-async function readParentAcl(
-  { session }: TreeLocation,
-  path: string,
-  { onOpenParent }: Partial<ParentCallbacks>,
-): Promise<readonly AclEntry[]> {
-  const isDenied = (error: unknown): boolean => hasReason(error, 'no-auth');
-  const found = await session.getAcl(path).catch(ignoreError('The parent gets an open ACL', { only: isDenied }));
-  if (found !== undefined && isUnmaskedAcl(found.acl)) return found.acl;
-  onOpenParent?.(path);
-  return OPEN_ACL;
-}
-
-/** Reads the sequence counter of a path, if that is one of the source tree's parents. */
-async function readCounterAbove(from: TreeLocation, path: string): Promise<number | undefined> {
-  const stat = isParentOf(from, path) ? await readStat(from.session, path) : null;
-  return stat === null || stat === 'denied' ? undefined : readNextSequence(from.session, path, stat);
+    return [{ kind: 'ephemeral-source', path: from.path }];
+  return target !== null && request.mode === 'create' ? [{ kind: 'target-exists', path: to.path }] : [];
 }
 
 /**

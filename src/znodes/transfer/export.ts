@@ -3,7 +3,8 @@ import { ZkdError } from '../../errors.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { accessDeniedError, Failures } from '../tree/failures.js';
 import { isDenied, readTree, type LiveRecord } from './read-tree.js';
-import { formatEnd, formatHeader, formatRecord } from './record-format.js';
+import { formatEnd, formatHeader, formatRecord, type SourceParent } from './record-format.js';
+import { readSourceParents } from './source-parents.js';
 import { absolutePath } from '../tree/tree-path.js';
 
 type Records = AsyncGenerator<LiveRecord, void, undefined>;
@@ -17,6 +18,8 @@ export interface ExportOptions {
   readonly readZxid?: () => Promise<string | null>;
   /** Sees each record before it is written. It may omit subtrees, or end the export with an error. */
   readonly filter?: (records: Records) => Records;
+  /** Returns what to write about an ancestor of the root. */
+  readonly filterParent?: (parent: SourceParent) => SourceParent;
   readonly signal?: AbortSignal;
 }
 
@@ -42,7 +45,13 @@ export async function exportTree(
   session: ZooKeeperSession,
   root: string,
   write: (text: string, nodesSoFar: number) => Promise<void> | void,
-  { ephemerals = false, readZxid = () => Promise.resolve(null), filter, signal }: ExportOptions = {},
+  {
+    ephemerals = false,
+    readZxid = () => Promise.resolve(null),
+    filter,
+    filterParent = (parent) => parent,
+    signal,
+  }: ExportOptions = {},
 ): Promise<ExportResult> {
   const failures = new Failures();
   let nodes = 0;
@@ -51,9 +60,10 @@ export async function exportTree(
   let pending = '';
   const allRecords = readTree(session, root, { ephemerals, signal });
   const records = filter?.(allRecords) ?? allRecords;
-  const firstZxid = await readZxid();
+  const [firstZxid, ancestors] = await Promise.all([readZxid(), readSourceParents(session, root)]);
+  const parents = ancestors.map(filterParent);
   let record = await records.next();
-  pending = `${formatHeader({ root, exportedAt: new Date().toISOString(), firstZxid, ephemerals })}\n`;
+  pending = `${formatHeader({ root, exportedAt: new Date().toISOString(), firstZxid, ephemerals, parents })}\n`;
   for (; record.done !== true; record = await records.next()) {
     const { path, data, stat } = record.value;
     const fullPath = absolutePath(root, path);

@@ -8,12 +8,11 @@ import { IndexedSpool } from '../spool/indexed-spool.js';
 import { readRevision, writeRevision } from '../spool/revision-codec.js';
 import { Scratch } from '../spool/scratch.js';
 import type { Codec } from '../spool/spool.js';
-import { ApplicationCheck } from '../tree/application-check.js';
+import type { ApplicationCheck } from '../tree/application-check.js';
 import { accessDeniedError, type Failures } from '../tree/failures.js';
 import { createRemovalGuard, type PlannedRemovals } from '../tree/removal-guard.js';
 import { removeTrees } from '../tree/removal.js';
 import type { Revision } from '../tree/revision.js';
-import type { Risk } from '../tree/risk.js';
 import { comparePaths, isWithin } from '../tree/tree-path.js';
 
 export interface KeptExtras {
@@ -99,11 +98,9 @@ export class Extras {
     get: async (path) => (this.isBlocked(path) ? undefined : (await this.#persistent.find(path))?.revision),
   };
 
-  /** Returns the risks of pruning for applications. */
-  async findDangers(session: ZooKeeperSession): Promise<Risk[]> {
-    const check = new ApplicationCheck(session);
+  /** Tells the check about the znodes that pruning would remove. */
+  async noteRemovals(check: ApplicationCheck): Promise<void> {
     for await (const { path } of this.#persistent) if (!this.isBlocked(path)) check.remove(path);
-    return check.findRisks('application-setback');
   }
 
   /** Reports the znodes that pruning would remove. Adds the znodes that pruning would fail to remove to `failures`. */

@@ -1,14 +1,12 @@
-/** Plans an import that only creates missing znodes. Unlike `planImport`, it checks the whole export before a write. */
+/** Plans an import that only creates missing znodes. Unlike `planImport`, it finds failures before a write. */
 import { setImmediate } from 'node:timers/promises';
 import { KIB } from '../../runtime/bytes.js';
 import { joinPath, requestSize, requestTooLargeError, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { Spool } from '../spool/spool.js';
 import type { Risk } from '../tree/risk.js';
 import { absolutePath } from '../tree/tree-path.js';
-import { RECORD_CODEC } from './codecs.js';
 import type { ComparedNode, PastTree } from './compare-past.js';
 import { planImport } from './import.js';
-import { readExport } from './read-export.js';
+import type { MissingParent } from './parents.js';
 import type { TreeRecord } from './record-format.js';
 import { planWrites, type PlanOptions, type RevertPlan } from './revert-plan.js';
 import type { WriteCounts } from './write-counts.js';
@@ -21,12 +19,6 @@ export interface MissingImportPlan extends RevertPlan {
   readonly counts: WriteCounts;
 }
 
-interface DryRun {
-  readonly missing: ReadonlySet<string>;
-  readonly risks: readonly Risk[];
-  readonly counts: WriteCounts;
-}
-
 const CHUNK_BYTES = 64 * KIB;
 
 /** Yields a file in parts, and lets the session send its heartbeats between them. */
@@ -35,19 +27,6 @@ async function* readChunks(file: Buffer, signal: AbortSignal): AsyncGenerator<Bu
     await setImmediate(undefined, { signal });
     yield file.subarray(start, start + CHUNK_BYTES);
   }
-}
-
-async function runDry(session: ZooKeeperSession, file: Buffer, target: string, signal: AbortSignal): Promise<DryRun> {
-  const plan = planImport(session, readChunks(file, signal), target, {});
-  const risks = [...(await plan.findRisks())];
-  const missing = new Set<string>();
-  const onNode: WriteTreeOptions['onNode'] = (path, action) => {
-    if (action === 'created') missing.add(path);
-  };
-  const onRisk = (risk: Risk): void => void risks.push(risk);
-  const onDangers = (dangers: readonly Risk[]): Promise<void> => Promise.resolve(void risks.push(...dangers));
-  const counts = await plan.write({ mode: 'create', dryRun: true, signal, onNode, onRisk, onDangers });
-  return { missing, risks, counts };
 }
 
 /** Rejects if the servers would not accept the largest of the missing znodes. */
@@ -62,8 +41,16 @@ async function checkLargest(session: ZooKeeperSession, nodes: AsyncIterable<Comp
   if (!(await session.acceptsRequestSize(size))) throw requestTooLargeError({ verb: 'create', path }, size);
 }
 
-/** The plan treats the file as an earlier state of the target, which it need not be. */
-const asImportRisk = (risk: Risk): Risk => (risk.kind === 'exposure' ? { ...risk, cause: 'closed-in-file' } : risk);
+function asPastParents(parents: readonly MissingParent[], { chroot }: ZooKeeperSession): PastTree['parents'] {
+  const toRecord = (parent: MissingParent): TreeRecord => ({
+    ...parent,
+    data: null,
+    kind: 'persistent',
+    ttlMs: null,
+    stat: null,
+  });
+  return new Map(parents.map((parent) => [absolutePath(chroot ?? '/', parent.path), toRecord(parent)]));
+}
 
 /**
  * Rejects with `usage` if the export is damaged, and like `writeTree` if a znode is too large, or a dry run cannot
@@ -75,20 +62,28 @@ export async function planMissingImport(
   target: string,
   { scratch, signal }: Pick<PlanOptions, 'scratch' | 'signal'>,
 ): Promise<MissingImportPlan> {
-  const { header, records } = await readExport(readChunks(file, signal));
-  const stored = new Spool<TreeRecord>(scratch, RECORD_CODEC);
-  for await (const record of records) stored.add(record);
-  const { missing, risks, counts } = await runDry(session, file, target, signal);
+  const imported = await planImport(session, readChunks(file, signal), target, { mode: 'create', scratch, signal });
+  const { source, readRecords, failure } = imported;
+  if (failure) throw failure.error;
+  const missing = new Set<string>();
+  const onNode: WriteTreeOptions['onNode'] = (path, action) => {
+    if (action === 'created') missing.add(path);
+  };
+  const counts = await imported.write({ dryRun: true, signal, onNode });
   async function* compare(): AsyncGenerator<ComparedNode, void, undefined> {
-    for await (const record of stored) {
+    for await (const record of readRecords()) {
       const path = absolutePath(target, record.path);
       const difference = missing.has(path) ? ({ path, kind: 'missing', fields: [] } as const) : undefined;
       yield { path, past: record, current: undefined, difference };
     }
   }
   await checkLargest(session, compare());
-  const past: PastTree = { readRecords: () => stored[Symbol.asyncIterator](), parents: new Map() };
+  const past: PastTree = { readRecords, parents: asPastParents(imported.parents, session) };
   const plan = await planWrites(session, target, { compare, past, mode: 'create' }, { prune: false, scratch, signal });
-  const findRisks = async (): Promise<Risk[]> => [...risks, ...(await plan.findRisks()).map(asImportRisk)];
-  return { ...plan, source: header.root, counts, findRisks };
+  const findRisks = async (): Promise<Risk[]> => {
+    // The other plan treats the file as an earlier state of the target, which it need not be.
+    const others = (await plan.findRisks()).filter((risk) => risk.kind !== 'exposure' && !('danger' in risk));
+    return [...(await imported.findRisks()), ...others];
+  };
+  return { ...plan, source, counts, findRisks };
 }

@@ -21,8 +21,6 @@ interface LookAheadOptions {
   readonly raisesCounters: boolean;
   /** Whether ephemeral znodes are written. */
   readonly ephemerals: boolean;
-  /** Throws if a record must not be written. The records that were read ahead are then dropped. */
-  readonly check: (record: PlannedRecord) => void;
 }
 
 interface Entry {
@@ -82,12 +80,6 @@ class RecordWindow {
   }
 
   add(record: PlannedRecord): void {
-    try {
-      this.#options.check(record);
-    } catch (error) {
-      this.#entries.length = 0;
-      throw error;
-    }
     let ancestor = this.#branch.at(-1);
     while (ancestor && !isWithin(ancestor.record.path, record.path)) {
       ancestor.isComplete = true;

@@ -1,4 +1,4 @@
-/** Finds the znodes that exist in a mirror's target but not in its source, while the source's records are written. */
+/** Finds the znodes that exist in a mirror's target but not in its source. */
 import { hasReason } from '../../errors.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';

@@ -17,8 +17,8 @@ import { ensureIdentity, resumeImporterIdentity } from './importer-key.js';
 import {
   allowsEverybody,
   finalAclOf,
+  isOpenToEverybody,
   isTemporaryAcl,
-  needsWriterEntry,
   temporaryAclOf,
   type ParentWork,
   type Position,
@@ -46,14 +46,14 @@ export class ParentAccess {
     const isSufficient = work === 'children' && this.#knownPermission(acl);
     if (isSufficient === undefined) return undefined;
     if (isSufficient) return acl;
-    return this.#session.hasCredentials || !needsWriterEntry(acl) ? this.#toTemporaryAcl(acl) : undefined;
+    return this.#session.hasCredentials || isOpenToEverybody(acl) ? this.#toTemporaryAcl(acl) : undefined;
   }
 
   /** Returns the ACL that a znode must have while its subtree is written. The znode's parent must already exist. */
   async initialAcl(path: string, acl: Acl, work: ParentWork | undefined, position: Position): Promise<Acl> {
     if (work === undefined) return acl;
     if (work === 'children' && (await this.allowsChildren(path, acl))) return acl;
-    if (!needsWriterEntry(acl) || (await ensureIdentity(this.#session))) return this.#toTemporaryAcl(acl, position);
+    if (isOpenToEverybody(acl) || (await ensureIdentity(this.#session))) return this.#toTemporaryAcl(acl, position);
     if (await this.allowsChildren(path, acl)) return acl;
     throw noIdentityError(path);
   }

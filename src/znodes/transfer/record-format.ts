@@ -23,8 +23,17 @@ export interface TreeRecord {
 
 export type RecordStat = Pick<Stat, 'czxid' | 'mzxid' | 'version' | 'aversion' | 'mtime' | 'ephemeralOwner'>;
 
+/** An ancestor of a tree's root. Its ACL is null if it could not be read, and may have masked ids. */
+export interface SourceParent {
+  readonly path: string;
+  readonly acl: readonly AclEntry[] | null;
+  readonly nextSequence: number;
+}
+
 export interface TreeHeader {
   readonly root: string;
+  /** The ancestors from the top down. The list is empty for an export of a release before 0.12.0. */
+  readonly parents: readonly SourceParent[];
   readonly exportedAt: string;
   /** The ensemble's latest zxid before the export; null if unknown. */
   readonly firstZxid: string | null;
@@ -53,8 +62,8 @@ export const EMPTY_OR_NULL: Buffer = Buffer.alloc(0);
 const FORMAT = 'zkd-znodes';
 const VERSION = 1;
 
-export function formatHeader({ root, exportedAt, firstZxid, ephemerals }: TreeHeader): string {
-  return formatJson({ format: FORMAT, version: VERSION, root, exportedAt, firstZxid, ephemerals });
+export function formatHeader({ root, exportedAt, firstZxid, ephemerals, parents }: TreeHeader): string {
+  return formatJson({ format: FORMAT, version: VERSION, root, exportedAt, firstZxid, ephemerals, parents });
 }
 
 export function formatRecord({ path, data, acl, kind, ttlMs, stat, nextSequence }: TreeRecord): string {
@@ -108,11 +117,12 @@ const PERMISSIONS: readonly unknown[] = ['read', 'write', 'create', 'delete', 'a
 const HEX_PATTERN = /^0x[0-9a-f]+$/;
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
+const isCounter = (value: unknown): value is number => isCount(value) && value < 2 ** 31;
 const isZxid = (value: unknown): value is string => typeof value === 'string' && HEX_PATTERN.test(value);
 const isZxidOrNull = (value: unknown): value is string | null => value === null || isZxid(value);
 
 function parseHeader(line: Fields, fail: Fail): TreeLine {
-  const { format, version, root, exportedAt, firstZxid, ephemerals } = line;
+  const { format, version, root, exportedAt, firstZxid, ephemerals, parents = [] } = line;
   if (format !== FORMAT) return fail(`is not the header of a zkd export ("format":"${FORMAT}")`);
   if (version !== VERSION) {
     const newer = newerFormatError('it', { version, known: VERSION });
@@ -126,7 +136,18 @@ function parseHeader(line: Fields, fail: Fail): TreeLine {
     typeof ephemerals !== 'boolean'
   )
     return fail('is an incomplete header');
-  return { type: 'header', root: parsePath(root, fail), exportedAt, firstZxid, ephemerals };
+  const header = { root: parsePath(root, fail), exportedAt, firstZxid, ephemerals };
+  return { type: 'header', ...header, parents: parseParents(parents, fail) };
+}
+
+function parseParents(parents: unknown, fail: Fail): SourceParent[] {
+  if (!Array.isArray(parents)) return fail('has invalid "parents"');
+  return parents.map((parent: unknown) => {
+    if (!isObject(parent) || typeof parent['path'] !== 'string') return fail('has invalid "parents"');
+    const { path, acl, nextSequence } = parent;
+    if (!isCounter(nextSequence)) return fail('has an invalid "nextSequence"');
+    return { path: parsePath(path, fail), acl: acl === null ? null : parseAcl(acl, fail), nextSequence };
+  });
 }
 
 function parseEnd({ nodes, denied, newestZxid, lastZxid }: Fields, fail: Fail): TreeLine {
@@ -142,7 +163,7 @@ function parseRecord(line: Fields, fail: Fail): TreeRecord {
   if (!isUnreadable && !KINDS.includes(kind)) return fail(`has an invalid "kind": ${JSON.stringify(kind)}`);
   const hasValidTtl = typeof ttlMs === 'number' ? kind === 'ttl' && isTtl(ttlMs) : kind !== 'ttl';
   if (!hasValidTtl) return fail('has no valid "ttlMs"');
-  if (!isCount(nextSequence) || nextSequence >= 2 ** 31) return fail('has an invalid "nextSequence"');
+  if (!isCounter(nextSequence)) return fail('has an invalid "nextSequence"');
   return {
     path: parsePath(path, fail),
     data: parseData(line, fail),

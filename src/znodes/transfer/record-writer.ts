@@ -54,7 +54,7 @@ export class RecordWriter {
     const { path } = branch;
     const { session, access, branches, failures, count } = this.#context;
     const { data, acl, kind, ttlMs, planned, work } = record;
-    const { mode, dryRun = false, ignoreAcl = false, plan, signal } = this.#options;
+    const { mode, dryRun = false, keepsAcls = false, plan, signal } = this.#options;
     try {
       if (session.isKeeper && path === KEEPER_ROOT && session.chroot === null && data?.length === 0) {
         // Earlier releases exported this empty znode, which every Keeper has.
@@ -71,7 +71,7 @@ export class RecordWriter {
       const desired = {
         data,
         acl,
-        isAclKept: ignoreAcl || record.isAclKept === true,
+        isAclKept: keepsAcls || record.isAclKept === true,
         isDataKept: record.isDataKept ?? false,
         kind: kind === 'ephemeral' && !record.isDataKept ? ('persistent' as const) : kind,
         ttlMs,

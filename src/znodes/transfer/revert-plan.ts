@@ -1,8 +1,8 @@
 /** Plans how to return a tree to an earlier state, and applies exactly that plan. A large plan is stored on disk. */
-import type { WriteKind } from '../../applications/index.js';
+import { isDeleteRequest, type WriteKind } from '../../applications/index.js';
 import { hasCode } from '../../errors.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
-import { checkDepth, OPEN_ACL, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { checkDepth, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Scratch } from '../spool/scratch.js';
 import { Spool } from '../spool/spool.js';
 import { ApplicationCheck } from '../tree/application-check.js';
@@ -16,7 +16,7 @@ import type { Difference } from './diff.js';
 import { Extras } from './extras.js';
 import { resumeImporterIdentity } from './importer-key.js';
 import { pairByPath } from './pair-by-path.js';
-import { findMissingParents, type MissingParent } from './parents.js';
+import { findMissingParents, type MissingParent, type ParentAcl } from './parents.js';
 import type { TreeRecord } from './record-format.js';
 import { findRestoreRisks } from './restore-risks.js';
 import { VersionPlan, type ResetVersions } from './version-plan.js';
@@ -58,7 +58,7 @@ export interface PlanOptions {
   readonly onProgress?: (nodes: number) => void;
 }
 
-interface RevertOptions extends Omit<WriteTreeOptions, 'mode' | 'plan'> {
+interface RevertOptions extends Omit<WriteTreeOptions, 'mode' | 'plan' | 'parents' | 'extras'> {
   /** Whether to write and remove the planned znodes even if they have changed. Ephemeral ones are never removed. */
   readonly ignoresRevisions?: boolean;
   /**
@@ -112,15 +112,16 @@ export async function planWrites(
     plan.add(node);
     versions.add(node);
     noteUndo(undo, node, prune);
-    // Deleted znodes come back as their application last saw them.
-    if (mode === 'overwrite') noteChange(applications, node, prune);
+    // Deleted znodes come back as their application last saw them, but it would carry out a request again.
+    if (mode === 'overwrite' || isDeleteRequest(absolutePath(session.chroot ?? '/', node.path)))
+      noteChange(applications, node, prune);
     nodes += 1;
     onProgress?.(nodes);
   }
   await versions.finish();
   const pastParent = (path: string): TreeRecord | undefined =>
     past.parents.get(absolutePath(session.chroot ?? '/', path));
-  const pastAcl = (path: string): readonly AclEntry[] => pastParent(path)?.acl ?? OPEN_ACL;
+  const pastAcl: ParentAcl = (path) => pastParent(path)?.acl ?? undefined;
   const parents = await findMissingParents(session, root, pastAcl, (path) => pastParent(path)?.nextSequence);
   const parentCounter = pastParent(parentPath(root) ?? '/')?.nextSequence;
   const { different, records, extras } = plan;
@@ -150,9 +151,16 @@ export async function planWrites(
       const drift = onDrift && (await plan.findDrift(compare()));
       if (drift && drift.count > 0) onDrift(drift.paths, drift.count);
       const unchanged = plan.unchangedCount - (drift?.pastCount ?? 0);
-      const writePlan = { parents, parentCounter, unchanged, extras, checksRevisions: !ignoresRevisions };
+      const writePlan = { parentCounter, unchanged, checksRevisions: !ignoresRevisions };
       const write = (hooks: Pick<WriteTreeOptions, 'onNode'>): Promise<WriteTreeResult> =>
-        writeTree(session, root, records[Symbol.asyncIterator](), { ...options, ...hooks, mode, plan: writePlan });
+        writeTree(session, root, records[Symbol.asyncIterator](), {
+          ...options,
+          ...hooks,
+          mode,
+          parents,
+          extras,
+          plan: writePlan,
+        });
       return options.dryRun || versions.low.length === 0 ? write({}) : withVersions(session, versions, write, options);
     },
   };

@@ -45,12 +45,12 @@ export function temporaryAclOf(
     id: `${MARKER_USERS[position]}:${UNUSABLE_HASH}`,
     permissions: ['read'],
   };
-  return needsWriterEntry(acl) && !isSuperUser ? [...acl, marker, WRITER_ENTRY] : [...acl, marker];
+  return !isOpenToEverybody(acl) && !isSuperUser ? [...acl, marker, WRITER_ENTRY] : [...acl, marker];
 }
 
-/** Whether the writing session needs its own ACL entry, because this ACL does not grant everybody all permissions. */
-export function needsWriterEntry(acl: readonly AclEntry[]): boolean {
-  return !WRITER_ENTRY.permissions.every((permission) => allowsEverybody(acl, permission));
+/** Whether an ACL grants everybody all permissions, so that the writing session needs no entry of its own. */
+export function isOpenToEverybody(acl: readonly AclEntry[]): boolean {
+  return WRITER_ENTRY.permissions.every((permission) => allowsEverybody(acl, permission));
 }
 
 export function allowsEverybody(acl: readonly AclEntry[], permission: Permission): boolean {

@@ -43,7 +43,7 @@ export function unreadableSourceError(path: string, { data, kind }: Pick<TreeRec
   );
 }
 
-/** Adds the number of written nodes to the error if ZooKeeper became unavailable, or the source is not valid. */
+/** Adds the number of written nodes to the error if ZooKeeper became unavailable, or the export is not valid. */
 export function withWrittenCount(
   error: unknown,
   counts: WriteCounts & { readonly target: string },
@@ -57,8 +57,6 @@ export function withWrittenCount(
     const suggestions = ['Check the whole file first, with --dry-run'];
     return new ZkdError('usage', message, { cause: error, suggestions, details });
   }
-  if (hasReason(error, 'too-deep') && writtenCount > 0 && !isDryRun)
-    return new ZkdError('partial', message, { details });
   if (error.code !== 'zookeeper-unavailable') return error;
   const suggestions = ['Run the same command again: it continues where it stopped', cmd`zkd cluster status`];
   return new ZkdError('zookeeper-unavailable', message, { cause: error, suggestions, details });

@@ -1,9 +1,8 @@
 /** The options and the result of writing a tree. */
 import type { Revision } from '../tree/revision.js';
-import type { Risk } from '../tree/risk.js';
 import type { CounterReport, CounterScope } from './counters.js';
 import type { Extras, KeptExtras } from './extras.js';
-import type { MissingParent, ParentAcl } from './parents.js';
+import type { MissingParent } from './parents.js';
 import type { TreeRecord } from './record-format.js';
 import type { WriteCounts } from './write-counts.js';
 import type { NodeAction } from './write-tree-node.js';
@@ -30,12 +29,10 @@ export interface PlannedRecord extends TreeRecord {
 
 /** The planned changes that were shown to the user before the write. Paths are absolute. */
 export interface WritePlan {
-  readonly parents: readonly MissingParent[];
   /** The sequence counter that the parent of the target had in the source, if it is known. */
   readonly parentCounter: number | undefined;
   /** The number of nodes that need no change, and are therefore not among the records. */
   readonly unchanged: number;
-  readonly extras: Extras;
   /** Whether to skip nodes that have changed since the plan was made. */
   readonly checksRevisions: boolean;
 }
@@ -49,14 +46,12 @@ export interface WriteTreeOptions {
    * default they are omitted.
    */
   readonly ephemerals?: boolean;
-  /** Whether to give new nodes an open ACL, and to keep the ACLs of existing ones. */
-  readonly ignoreAcl?: boolean;
-  /** The paths in the target that a mirror keeps, with everything below them. */
-  readonly excluded?: ReadonlySet<string>;
-  /** Returns the ACL for a missing parent of the target. Default: open access. */
-  readonly parentAcl?: ParentAcl;
-  /** Returns the sequence counter for a missing parent of the target, if the source has one for it. */
-  readonly readParentCounter?: (path: string) => Promise<number | undefined>;
+  /** Whether existing nodes keep their ACLs. */
+  readonly keepsAcls?: boolean;
+  /** The missing parents of the target. */
+  readonly parents: readonly MissingParent[];
+  /** The nodes to remove once all records have been written. */
+  readonly extras: Extras;
   /** Which parents get their sequence counters raised. Default: `created`. */
   readonly counters?: CounterScope;
   /** The maximum amount by which the counter of one parent is raised. */
@@ -65,8 +60,6 @@ export interface WriteTreeOptions {
   readonly onCounter?: (path: string, current: number, expected: number) => void;
   /** Called before a failure is reported, with the parents that may still have a temporary ACL. */
   readonly onUnfinished?: (paths: readonly string[]) => void;
-  /** Called before znodes on which an application depends are written or removed. A plan has these risks itself. */
-  readonly onDangers?: (risks: readonly Risk[]) => Promise<void>;
   /** The plan to which the records belong, if there is one. */
   readonly plan?: WritePlan;
   readonly signal?: AbortSignal;

@@ -5,24 +5,14 @@
 import { isAtomicTree } from '../../applications/index.js';
 import { mayBeDone } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
-import {
-  checkDepth,
-  isWorldReadable,
-  OPEN_ACL,
-  parentPath,
-  type TransactionStep,
-  type ZooKeeperSession,
-} from '../../zookeeper/index.js';
+import { isWorldReadable, parentPath, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, Failures } from '../tree/failures.js';
 import { DEFAULT_COUNTER_LIMIT, Counters, type CounterScope } from './counters.js';
 import { createParent } from './create-parent.js';
-import { Extras } from './extras.js';
-import { holdBackVitalZnodes } from './hold-back.js';
 import { lookAhead, type AnnotatedRecord } from './look-ahead.js';
-import { collectExtras } from './mirror.js';
 import { OpenBranches, type Branch } from './open-branches.js';
 import { ParentAccess } from './parent-access.js';
-import { findMissingParents, type MissingParent } from './parents.js';
+import type { MissingParent } from './parents.js';
 import { RecordWriter, type RecordResult } from './record-writer.js';
 import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 import { parentFailedError, reservedPathError, withWrittenCount } from './write-tree-errors.js';
@@ -38,20 +28,15 @@ import { markHandled } from '../../runtime/ignore-error.js';
  * are listed at the end in a `partial` error, together with the nodes below them. The call is safe to repeat after any
  * failure, and then continues where it stopped.
  *
- * In `mirror` mode, nothing is removed until all records have been read. Nodes below a source node that could not be
- * read are never removed, and neither are ephemeral nodes and their parents.
+ * The extra nodes are removed only after all records have been read.
  */
 export async function writeTree(
   session: ZooKeeperSession,
   target: string,
-  source: AsyncGenerator<PlannedRecord, void, undefined>,
+  records: AsyncGenerator<PlannedRecord, void, undefined>,
   options: WriteTreeOptions,
 ): Promise<WriteTreeResult> {
   if (isReserved(target, session)) throw reservedPathError(target);
-  const { onDangers } = options;
-  const records = onDangers
-    ? holdBackVitalZnodes(source, { session, path: target }, { ...options, onDangers })
-    : source;
   const writer = new TreeWriter(session, target, options);
   try {
     await writer.run(records);
@@ -60,7 +45,6 @@ export async function writeTree(
   } finally {
     writer.reportUnfinished();
     await records.return();
-    await source.return();
   }
   return writer.finish();
 }
@@ -98,7 +82,6 @@ class TreeWriter {
   /** The highest node of the current branch that the plan closes to the public. */
   #closedRoot: string | undefined;
   readonly #createdParents: MissingParent[] = [];
-  readonly #extras: Extras;
   readonly #counterScope: CounterScope;
   readonly #counters: Counters;
   readonly #access: ParentAccess;
@@ -111,10 +94,9 @@ class TreeWriter {
     this.#options = options;
     this.#pool = new WorkPool(CONCURRENCY, options.signal);
     this.#counts.unchanged = options.plan?.unchanged ?? 0;
-    this.#extras = options.plan?.extras ?? new Extras();
     const {
       dryRun = false,
-      ignoreAcl = false,
+      keepsAcls = false,
       counterLimit: limit = DEFAULT_COUNTER_LIMIT,
       signal,
       onCounter,
@@ -126,7 +108,7 @@ class TreeWriter {
     this.#branches = new OpenBranches({
       ...context,
       dryRun,
-      keepsExistingAcls: ignoreAcl || options.mode === 'create',
+      keepsExistingAcls: keepsAcls || options.mode === 'create',
       describeParent: this.#describeParent.bind(this),
     });
     this.#writer = new RecordWriter({ ...context, branches: this.#branches, count: this.#count.bind(this) }, options);
@@ -171,7 +153,7 @@ class TreeWriter {
       ...this.#counts,
       parents: this.#createdParents,
       counters: this.#counters.report,
-      ...this.#extras.kept,
+      ...this.#options.extras.kept,
     };
     this.#failures.throwIfAny('written', count + this.#createdParents.length, result);
     return result;
@@ -183,20 +165,15 @@ class TreeWriter {
 
   /** Starts the write of each record. If a record cannot be read, those before it are still written. */
   async #writeRecords(source: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
-    const { ephemerals = false, mode, plan, excluded, signal } = this.#options;
-    const check = ({ path, planned }: PlannedRecord): void => {
-      if (!planned) checkDepth(absolutePath(this.#target, path), this.#session.chroot);
-    };
-    const records = lookAhead(source, { raisesCounters: this.#counterScope !== 'none', ephemerals, check });
-    const mirror = { session: this.#session, target: this.#target, extras: this.#extras, excluded, signal };
-    const toWrite = mode === 'mirror' ? collectExtras(records, mirror) : records;
+    const { ephemerals = false, plan } = this.#options;
+    const records = lookAhead(source, { raisesCounters: this.#counterScope !== 'none', ephemerals });
     try {
       // Do not wait for the first record: a plan's only change may be a parent that an interrupted run left unfinished.
       if (plan) {
         this.#parentsReady ??= this.#createParents();
         await this.#parentsReady;
       }
-      for await (const record of toWrite) await this.#schedule(record);
+      for await (const record of records) await this.#schedule(record);
     } finally {
       await this.#flush();
     }
@@ -211,7 +188,6 @@ class TreeWriter {
    * Returns the record with the ACL to write. Temporary entries that an interrupted run left in the source are dropped.
    */
   #withTargetAcl(record: AnnotatedRecord): AnnotatedRecord {
-    if (this.#options.ignoreAcl === true) return { ...record, acl: OPEN_ACL };
     return record.acl && isTemporaryAcl(record.acl) ? { ...record, acl: finalAclOf(record.acl) } : record;
   }
 
@@ -367,13 +343,12 @@ class TreeWriter {
 
   /** Creates the missing parents of the target. If one fails, nothing is written below it. */
   async #createParents(): Promise<void> {
-    const { dryRun = false, plan, parentAcl = () => OPEN_ACL, signal } = this.#options;
+    const { dryRun = false, plan, parents, signal } = this.#options;
     const planned = plan?.checksRevisions ? null : undefined;
     const options = { dryRun, planned, signal, raisesCounters: this.#counterScope !== 'none' };
-    const parents = plan?.parents ?? (await findMissingParents(this.#session, this.#target, parentAcl));
     for (const parent of parents) {
       try {
-        const action = await createParent(this.#session, await this.#withCounter(parent), this.#branches, options);
+        const action = await createParent(this.#session, parent, this.#branches, options);
         if (action === 'created') this.#createdParents.push(parent);
       } catch (error) {
         if (!concernsNodeOnly(error)) throw error;
@@ -385,17 +360,11 @@ class TreeWriter {
     }
   }
 
-  async #withCounter(parent: MissingParent): Promise<MissingParent> {
-    const nextSequence = await this.#options.readParentCounter?.(parent.path);
-    return nextSequence === undefined ? parent : { ...parent, nextSequence };
-  }
-
   async #prune(): Promise<void> {
-    const { dryRun = false, plan, signal, onDangers } = this.#options;
-    if (onDangers) await onDangers(await this.#extras.findDangers(this.#session));
+    const { dryRun = false, plan, extras, signal } = this.#options;
     const onRemoved = (path: string): void => this.#count(path, 'removed');
     const options = { checksRevisions: plan?.checksRevisions ?? false, signal, onRemoved };
-    if (dryRun) await this.#extras.preview(this.#failures, options);
-    else await this.#extras.prune(this.#session, this.#failures, options);
+    if (dryRun) await extras.preview(this.#failures, options);
+    else await extras.prune(this.#session, this.#failures, options);
   }
 }

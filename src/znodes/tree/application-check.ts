@@ -1,7 +1,13 @@
 /** Finds out whether a change to znodes endangers the data of an application. */
-import { DangerList, type Danger, type Installation } from '../../applications/index.js';
+import {
+  DangerList,
+  findLiveProcesses,
+  type Danger,
+  type Installation,
+  type LiveProcess,
+} from '../../applications/index.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
-import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { unlessMissing, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { CONCURRENCY } from './pace.js';
 import { readStat } from './removal-guard.js';
 import type { Risk } from './risk.js';
@@ -53,7 +59,25 @@ export class ApplicationCheck {
     await forEachConcurrently(anchors, CONCURRENCY, async (anchor) => {
       if (await this.#mayExist(anchor)) this.#list.see(anchor);
     });
-    return this.#list.dangers;
+    const processes: LiveProcess[] = [];
+    await forEachConcurrently(this.#list.confirmed, CONCURRENCY, async (installation) => {
+      processes.push(...(await this.#findProcess(installation)));
+    });
+    return this.#list.listDangers(processes);
+  }
+
+  /** Returns one running process, or none. A persistent znode of that name is only a copy. */
+  async #findProcess({ application, root }: Installation): Promise<LiveProcess[]> {
+    const { parent, below = '' } = application.processes;
+    if (!isWithin(this.#chroot, `${root}${parent}`)) return [];
+    const listing = this.session.children(relativePath(this.#chroot, `${root}${parent}`));
+    for (const name of (await unlessMissing(listing, 'no-auth'))?.children.toSorted() ?? []) {
+      const path = `${root}${parent}/${name}${below}`;
+      const stat = await readStat(this.session, relativePath(this.#chroot, path));
+      const processes = stat === 'denied' || stat?.kind === 'ephemeral' ? findLiveProcesses([path]) : [];
+      if (processes.length > 0) return processes;
+    }
+    return [];
   }
 
   /** A session cannot see what is outside its chroot. */

@@ -8,15 +8,17 @@ import type { AclEntry } from '../../zookeeper/index.js';
 
 /**
  * Why secret data would become public: it `leaves-parent`, the `earlier-acl` of its znode was open, or it is restored
- * to an open place although that `was-closed`, or `may-have-been-closed`. An import's parent may be
- * `closed-in-file` but open at the target, and the target of an upload may have been `opened-since-preview`.
+ * to an open place although that `was-closed`, or `may-have-been-closed`. In an import or a copy, a parent may be
+ * `closed-in-source` but open at the target, or a closed znode may be overwritten with one that is `open-in-source`.
+ * The target of an upload may have been `opened-since-preview`.
  */
 export type ExposureCause =
   | 'leaves-parent'
   | 'earlier-acl'
   | 'was-closed'
   | 'may-have-been-closed'
-  | 'closed-in-file'
+  | 'closed-in-source'
+  | 'open-in-source'
   | 'opened-since-preview';
 
 export type Risk =
@@ -28,8 +30,6 @@ export type Risk =
   | { readonly kind: 'exposure'; readonly path: string; readonly cause: ExposureCause }
   /** The user has specified an ACL that ends the protection of secret data. */
   | { readonly kind: 'opens-secrets' }
-  /** A new znode is open, although its parent is closed. */
-  | { readonly kind: 'open-child'; readonly path: string; readonly parent: string }
   /** `path` is the open znode in the target, whose data is secret in the source. */
   | { readonly kind: 'ignored-acl'; readonly path: string }
   | { readonly kind: 'opened-meanwhile'; readonly path: string }

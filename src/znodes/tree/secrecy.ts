@@ -1,7 +1,6 @@
 /** The rule for secrets: the data of a znode is secret unless everyone can read the znode and all its ancestors. */
 import { hasReason } from '../../errors.js';
 import { isWorldReadable, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
-import type { Risk } from './risk.js';
 
 /** An ACL, null if the znode does not exist, or undefined if the ACL may not be read. */
 type FoundAcl = readonly AclEntry[] | null | undefined;
@@ -23,7 +22,7 @@ export function listPathsToRoot(path: string): string[] {
  * Reads an ACL. Callers share a request while it is in flight. Nothing is cached, because a secret may be written right
  * after its parent was closed.
  */
-function readAcl(session: ZooKeeperSession, path: string): Promise<FoundAcl> {
+export function readAcl(session: ZooKeeperSession, path: string): Promise<FoundAcl> {
   const pending = pendingAcls.get(session) ?? new Map<string, Promise<FoundAcl>>();
   pendingAcls.set(session, pending);
   const read = async (): Promise<FoundAcl> => {
@@ -66,14 +65,4 @@ export async function hasClosedAncestor(session: ZooKeeperSession, path: string)
 export interface TreeLocation {
   readonly session: ZooKeeperSession;
   readonly path: string;
-}
-
-/**
- * Returns a risk if a tree is secret where it is, but would not be at the target. Its znodes keep their ACLs, so this
- * happens only if it leaves a closed parent. `isRootOpen` says whether everyone can read the root of the tree.
- */
-export async function findTransferExposure(from: TreeLocation, to: TreeLocation, isRootOpen: boolean): Promise<Risk[]> {
-  if (!isRootOpen || !(await isSecret(from.session, from.path))) return [];
-  if (await hasClosedAncestor(to.session, to.path)) return [];
-  return [{ kind: 'exposure', path: from.path, cause: 'leaves-parent' }];
 }

@@ -135,8 +135,8 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   /** Sends the request through the `ProtocolSession`, because the library does not support it. */
-  createWithStat(path: string, data: Uint8Array, done: Callback<WithStat>): void {
-    this.#protocol.createWithStat(path, data, (code, response) => this.#awaitWrites(() => done(code, response)));
+  createWithStat(path: string, data: Uint8Array, acl: readonly AclEntry[], done: Callback<WithStat>): void {
+    this.#protocol.createWithStat(path, data, acl, (code, response) => this.#awaitWrites(() => done(code, response)));
   }
 
   set(path: string, data: Uint8Array, version: number, done: Callback<WithStat>): void {

@@ -43,8 +43,8 @@ export class ProtocolSession {
     this.#write(done, 'set', path, (client, onReply) => client.set(path, data, version, onReply));
   }
 
-  createWithStat(path: string, data: Uint8Array, done: Callback<WithStat>): void {
-    this.#write(done, 'create', path, (client, onReply) => client.createWithStat(path, data, onReply));
+  createWithStat(path: string, data: Uint8Array, acl: readonly AclEntry[], done: Callback<WithStat>): void {
+    this.#write(done, 'create', path, (client, onReply) => client.createWithStat(path, data, acl, onReply));
   }
 
   transact(

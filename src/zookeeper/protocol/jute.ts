@@ -164,9 +164,9 @@ function createOpCode(flags: number, ttlMs: number | undefined): number {
   return flags === CONTAINER_FLAG ? OP.createContainer : OP.create;
 }
 
-/** Encodes a request that creates a persistent node with an open ACL and returns its stat (3.5 and later). */
-export function createWithStatPacket(xid: number, path: string, data: Uint8Array): Buffer {
-  return writeAcl(new PacketWriter().int(xid).int(OP.create2).string(path).buffer(data), OPEN_ACL).int(0).packet();
+/** Encodes a request that creates a persistent node and returns its stat (3.5 and later). */
+export function createWithStatPacket(xid: number, path: string, data: Uint8Array, acl: readonly AclEntry[]): Buffer {
+  return writeAcl(new PacketWriter().int(xid).int(OP.create2).string(path).buffer(data), acl).int(0).packet();
 }
 
 export function setPacket(xid: number, path: string, data: Uint8Array, version: number): Buffer {

@@ -100,10 +100,10 @@ export class ProtocolRequests implements ClientRequests {
     else send();
   }
 
-  createWithStat(path: string, data: Uint8Array, done: Callback<WithStat>): void {
+  createWithStat(path: string, data: Uint8Array, acl: readonly AclEntry[], done: Callback<WithStat>): void {
     this.#sendIfSupported('createWithStat', done, () =>
       this.#send(
-        (xid) => createWithStatPacket(xid, this.#toServerPath(path), data),
+        (xid) => createWithStatPacket(xid, this.#toServerPath(path), data, acl),
         done,
         (reader) => reader.created(),
       ),

@@ -166,9 +166,9 @@ export class Session implements ZooKeeperSession {
     );
   }
 
-  createWithStat(path: string, data: Uint8Array): Promise<Stat> {
+  createWithStat(path: string, data: Uint8Array, acl?: readonly AclEntry[]): Promise<Stat> {
     return this.#operate('create', path, (operation, deadline) =>
-      this.#writes.createWithStat(operation, deadline, data),
+      this.#writes.createWithStat(operation, deadline, data, acl),
     );
   }
 

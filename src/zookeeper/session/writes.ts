@@ -1,7 +1,7 @@
 /** The write requests of a session. If the reply to one is lost, the session looks up whether it was applied. */
 import { formatList } from '../../runtime/text/plural.js';
 import { hasReason, isUnavailable } from '../../errors.js';
-import { isOpenAcl } from '../acl.js';
+import { isOpenAcl, OPEN_ACL } from '../acl.js';
 import type { WithStat } from '../client.js';
 import { checkDepth } from '../depth-limit.js';
 import { codeError, sessionError, type ZnodeOperation } from '../errors.js';
@@ -126,25 +126,32 @@ export class Writes {
     return await createInSteps(steps, acl, data.byteLength === 0);
   }
 
-  async createWithStat(operation: ZnodeOperation, deadline: number, data: Uint8Array): Promise<Stat> {
+  async createWithStat(
+    operation: ZnodeOperation,
+    deadline: number,
+    data: Uint8Array,
+    acl: readonly AclEntry[] = OPEN_ACL,
+  ): Promise<Stat> {
     checkDepth(operation.path, this.#options.chroot);
+    checkAcl(operation, acl, this);
     const sizeCheck = this.#checkUnusualSize(operation, this.#sizeOf(operation, data));
     if (sizeCheck) await sizeCheck;
     const bytes = asBuffer(data);
     const lookupContext = this.#lookupContext(operation, deadline);
+    const hasAcl = !isOpenAcl(acl);
     const request: Request<StatResponse> = {
       ...operation,
       deadline,
       isWrite: true,
       checkSize: () => this.#checkSize(operation, this.#sizeOf(operation, data)),
-      send: (client, done) => client.createWithStat(operation.path, bytes, done),
-      lookUp: () => lookUpCreate(lookupContext, { mode: 'persistent', data: bytes, hasAcl: false, isStrict: false }),
+      send: (client, done) => client.createWithStat(operation.path, bytes, acl, done),
+      lookUp: () => lookUpCreate(lookupContext, { mode: 'persistent', data: bytes, hasAcl, isStrict: hasAcl }),
     };
     try {
       return await this.#requests.requireResponse(request, statOf);
     } catch (error) {
-      if (!hasReason(error, 'unsupported')) throw error;
-      await this.#create(operation, deadline, data, {});
+      if (!hasReason(error, 'unsupported')) throw withSchemeHint(error, operation, acl);
+      await this.#create(operation, deadline, data, { acl });
       return (await this.#reads.get(operation, deadline)).stat;
     }
   }

@@ -135,6 +135,9 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       const created = await below.createWithStat('/b', bytes(''));
       await session.sync(root);
       expect(await session.exists(`${root}/b`)).toEqual(created);
+      const acl = [{ scheme: 'world', id: 'anyone', permissions: ['read', 'admin'] }] as const;
+      await session.createWithStat(`${root}/c`, bytes(''), acl);
+      expect((await session.getAcl(`${root}/c`)).acl).toEqual(acl);
     });
 
     it('returns null from exists for a missing node, and fails to read it', async () => {

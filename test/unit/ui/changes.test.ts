@@ -171,8 +171,8 @@ describe('a copy', () => {
   });
 
   it.each([
-    { acl: OPEN_ACL, copied: [] },
-    { acl: CLOSED, copied: ['/copy/a/key', '/copy/a/key/old'] },
+    { acl: OPEN_ACL, code: 'refused', copied: [] },
+    { acl: CLOSED, code: 'partial', copied: ['/copy/a/key', '/copy/a/key/old'] },
   ])('writes secrets below a znode that was created meanwhile only if it is closed: $copied', async (expected) => {
     for (const path of ['/app/a/key', '/app/a/key/old']) world.server.put(path, { data: 'secret' });
     // This ACL needs no temporary entries, so the znode can be in one transaction with its children.
@@ -180,8 +180,8 @@ describe('a copy', () => {
     const shown = await preview({ kind: 'copy', path: '/app', to: '/copy' });
     world.server.put('/copy');
     world.server.put('/copy/a', { data: 'theirs', acl: expected.acl });
-    expect((await apply(shown)).problem?.code).toBe('partial');
-    expect([pathsBelow('/copy/a/'), world.server.text('/copy/b')]).toEqual([expected.copied, 'data of /app/b']);
+    expect((await apply(shown)).problem?.code).toBe(expected.code);
+    expect(pathsBelow('/copy/a/')).toEqual(expected.copied);
   });
 
   it('writes no secret in a later transaction than its parent, if that was created open meanwhile', async () => {

@@ -240,13 +240,9 @@ describe('an import', () => {
   it('rejects data that only a parent protects in the file, if that parent is open at the target', async () => {
     await world.session.setAcl('/app', CLOSED);
     world.server.put('/copy', { data: 'open' });
-    await expect(preview('import', '/copy', await exportOf('/app'))).rejects.toThrow(/everyone: .* closed in the file/);
-  });
-
-  it('warns that open znodes do not inherit the ACL of a closed parent', async () => {
-    await world.session.create('/vault', Buffer.alloc(0), { acl: CLOSED });
-    const shown = await preview('import', '/vault/copy', await exportOf('/app'));
-    expect(shown.warnings.join()).toContain('does not inherit the ACL that protects "/vault"');
+    await expect(preview('import', '/copy', await exportOf('/app'))).rejects.toThrow(
+      /everyone: .* closed in the source/,
+    );
   });
 
   it('warns before it brings back the metadata of a Kafka topic', async () => {

@@ -12,7 +12,8 @@ import {
   readTree,
   Scratch,
   type TreeRecord,
-  type WriteTreeOptions,
+  type WriteHooks,
+  type WriteRequest,
   type WriteTreeResult,
 } from '../../../src/znodes/index.js';
 import { copyTree } from '../../../src/znodes/transfer/copy.js';
@@ -21,7 +22,7 @@ import { nextSequenceOf } from '../../../src/zookeeper/sequence-numbers.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { failureOf } from '../../support/failure-of.js';
 
-type Options = Partial<WriteTreeOptions>;
+type Options = Partial<WriteRequest & WriteHooks>;
 
 const ALICE = `digest:${digestId('alice:secret')}`;
 const SUPER_USER = { sessionId: '0x0', identities: [], isSuper: true };
@@ -64,10 +65,9 @@ async function exported(): Promise<string> {
 
 async function imported(options: Options = {}, session?: ZooKeeperSession, text?: string): Promise<WriteTreeResult> {
   const chunks = each([text ?? (await exported())]);
-  return planImport(session ?? (await connect(target)), chunks, undefined, options).write({
-    mode: 'create',
-    ...options,
-  });
+  const request = { mode: 'create', scratch: new Scratch(Infinity), ...options } as const;
+  const plan = await planImport(session ?? (await connect(target)), chunks, undefined, request);
+  return plan.write(request);
 }
 
 /** Restores a child of /app, or /app itself, to its state in the source. */

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { WriteTreeOptions, WriteTreeResult } from '../../../src/znodes/index.js';
+import { Scratch, type WriteHooks, type WriteRequest, type WriteTreeResult } from '../../../src/znodes/index.js';
 import { diffTrees, type Difference } from '../../../src/znodes/transfer/diff.js';
 import { exportTree, type ExportOptions } from '../../../src/znodes/transfer/export.js';
 import { planImport } from '../../../src/znodes/transfer/import.js';
@@ -28,13 +28,16 @@ async function* inPieces(text: string): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += 1000) yield await Promise.resolve(bytes.subarray(at, at + 1000));
 }
 
-const imported = (
+async function imported(
   session: ZooKeeperSession,
   text: string,
   target?: string,
-  options: Partial<WriteTreeOptions> = {},
-): Promise<WriteTreeResult> =>
-  planImport(session, inPieces(text), target, options).write({ mode: 'create', ...options });
+  options: Partial<WriteRequest & WriteHooks> = {},
+): Promise<WriteTreeResult> {
+  const request = { mode: 'create', scratch: new Scratch(Infinity), ...options } as const;
+  const plan = await planImport(session, inPieces(text), target, request);
+  return plan.write(request);
+}
 
 type Tree = AsyncGenerator<TreeRecord, void, undefined>;
 
@@ -242,7 +245,7 @@ describe('import', () => {
     const text = await exported(session, '/app');
     server.requests.length = 0;
     expect(await imported(session, text, '/other/place', { dryRun: true })).toMatchObject({ created: 5 });
-    expect(new Set(server.requests.map(({ method }) => method))).toEqual(new Set(['exists', 'get']));
+    expect(new Set(server.requests.map(({ method }) => method))).toEqual(new Set(['exists', 'get', 'getAcl']));
     expect(server.text('/other')).toBeUndefined();
   });
 
@@ -411,7 +414,13 @@ describe('a hand-edited file', () => {
   };
   const file = (...paths: string[]): string =>
     [
-      formatHeader({ root: '/app', exportedAt: '2026-01-01T00:00:00.000Z', firstZxid: null, ephemerals: false }),
+      formatHeader({
+        root: '/app',
+        exportedAt: '2026-01-01T00:00:00.000Z',
+        firstZxid: null,
+        ephemerals: false,
+        parents: [],
+      }),
       ...paths.map((path) =>
         formatRecord({ path, data: Buffer.alloc(0), acl: OPEN_ACL, kind: 'persistent', ttlMs: null, stat }),
       ),

@@ -221,11 +221,11 @@ describe('a copy to another ensemble', () => {
   const copy = (path: string, more = {}) =>
     copyTree({ session, path: '/app/a' }, { session: target, path }, { mode: 'create', ...more });
 
-  it('gives a missing parent the ACL of the same parent in the source', async () => {
+  it('gives a missing parent the ACL of the same parent in the source, or else that of its own parent', async () => {
     await session.setAcl('/app', NO_ADMIN);
     await copy('/app/new/a');
     expect((await target.getAcl('/app')).acl).toEqual(NO_ADMIN);
-    expect((await target.getAcl('/app/new')).acl).toEqual(OPEN_ACL);
+    expect((await target.getAcl('/app/new')).acl).toEqual(NO_ADMIN);
   });
 
   const ADMIN_ONLY = `digest:${digestId('a:b')}:cdrwa,world:anyone:r`;
@@ -237,11 +237,11 @@ describe('a copy to another ensemble', () => {
     expect((await target.getAcl('/app')).acl).toEqual(parseAcl('world:anyone:r'));
   });
 
-  it('opens and reports a parent whose ACL it cannot read completely', async () => {
+  it('refuses to create a parent whose ACL it cannot read completely, unless ACLs are ignored', async () => {
     await session.setAcl('/app', parseAcl(ADMIN_ONLY));
-    const opened: string[] = [];
-    const result = await copy('/app/a', { onOpenParent: (path: string) => opened.push(path) });
-    expect([result, opened]).toMatchObject([{ created: 1, parents: [{ path: '/app', acl: OPEN_ACL }] }, ['/app']]);
+    expect(await failureOf(copy('/app/a'))).toMatchObject({ code: 'refused' });
+    expect(await target.exists('/app')).toBeNull();
+    expect(await copy('/app/a', { ignoreAcl: true })).toMatchObject({ parents: [{ path: '/app', acl: OPEN_ACL }] });
   });
 
   it('keeps the ACL of a parent below which its credentials may write', async () => {

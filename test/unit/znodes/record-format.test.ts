@@ -13,7 +13,13 @@ import { comparePaths } from '../../../src/znodes/tree/tree-path.js';
 import { failureOf } from '../../support/failure-of.js';
 import { records } from '../../support/znode-trees.js';
 
-const HEADER = { root: '/app', exportedAt: '2026-01-02T03:04:05.000Z', firstZxid: '0x10', ephemerals: false };
+const HEADER = {
+  parents: [],
+  root: '/app',
+  exportedAt: '2026-01-02T03:04:05.000Z',
+  firstZxid: '0x10',
+  ephemerals: false,
+};
 const END = { nodes: 0, denied: 0, newestZxid: '0xff', lastZxid: null };
 
 async function read(text: string | readonly (string | Uint8Array)[]): Promise<TreeRecord[]> {
@@ -42,13 +48,28 @@ describe('the format of an export', () => {
     };
     const record: TreeRecord = { path: '/a', data: Buffer.from('text'), acl: null, kind: 'ttl', ttlMs: 5, stat };
     expect(formatHeader(HEADER)).toBe(
-      '{"format":"zkd-znodes","version":1,"root":"/app","exportedAt":"2026-01-02T03:04:05.000Z","firstZxid":"0x10","ephemerals":false}',
+      '{"format":"zkd-znodes","version":1,"root":"/app","exportedAt":"2026-01-02T03:04:05.000Z","firstZxid":"0x10","ephemerals":false,"parents":[]}',
     );
     expect(formatRecord(record)).toBe(
       '{"path":"/a","data":"text","acl":null,"kind":"ttl","ttlMs":5,"stat":{"czxid":"0x1","mzxid":"0x2","version":3,"aversion":0,"mtime":"2026-01-02T03:04:05.000Z","ephemeralOwner":null}}',
     );
     expect(formatRecord({ ...record, data: Buffer.from([0xff, 0]) })).toContain('"base64":"/wA="');
     expect(formatEnd(END)).toBe('{"end":true,"nodes":0,"denied":0,"newestZxid":"0xff","lastZxid":null}');
+  });
+
+  test('has the ancestors of the root in its header', () => {
+    const line =
+      '{"format":"zkd-znodes","version":1,"root":"/a/b/c","exportedAt":"2026-01-02T03:04:05.000Z","firstZxid":"0x10","ephemerals":false,' +
+      '"parents":[{"path":"/a","acl":[{"scheme":"sasl","id":"ops","permissions":["read"]}],"nextSequence":7},{"path":"/a/b","acl":null,"nextSequence":0}]}';
+    const acl = [{ scheme: 'sasl', id: 'ops', permissions: ['read'] }] as const;
+    const parents = [
+      { path: '/a', acl, nextSequence: 7 },
+      { path: '/a/b', acl: null, nextSequence: 0 },
+    ];
+    const header = { ...HEADER, root: '/a/b/c', parents };
+    expect(formatHeader(header)).toBe(line);
+    expect(parseLine(line, 1)).toEqual({ type: 'header', ...header });
+    expect(() => parseLine(line.replace('"path":"/a",', ''), 1)).toThrow('has invalid "parents"');
   });
 
   test('round-trips every node', () => {

@@ -1,8 +1,13 @@
 /** Flags for writing a tree over existing znodes. */
 import { boolean, integer, option } from '@oclif/core/flags';
 import { ZkdError } from '../../../errors.js';
-import { DEFAULT_COUNTER_LIMIT, type WriteTreeMode, type WriteTreeOptions } from '../../../znodes/index.js';
-import { dryRunFlag } from '../common/confirm.js';
+import {
+  DEFAULT_COUNTER_LIMIT,
+  type WriteRequest,
+  type WriteTreeMode,
+  type WriteTreeOptions,
+} from '../../../znodes/index.js';
+import { dryRunFlag, runningApplicationFlag } from '../common/confirm.js';
 import { advanced } from '../common/help-group.js';
 import { ephemeralsFlag } from './znode.js';
 
@@ -43,7 +48,8 @@ export const writeTreeFlags = {
   prune: boolean({ summary: 'Allow --mode mirror to remove znodes.' }),
   ...dryRunFlag,
   ...ephemeralsFlag('Include ephemeral znodes, as persistent ones.'),
-  'ignore-acl': boolean({ summary: 'Do not copy ACLs. New znodes are open to everyone.' }),
+  'ignore-acl': boolean({ summary: 'Do not copy ACLs. New znodes are open to everyone, even with protected data.' }),
+  ...runningApplicationFlag,
   ...counterFlags,
 };
 
@@ -55,10 +61,10 @@ interface WriteTreeFlagValues extends CounterFlagValues {
   readonly 'ignore-acl': boolean;
 }
 
+export type WriteSettings = Pick<WriteRequest, 'mode' | 'ephemerals' | 'ignoreAcl'> & CounterOptions;
+
 /** Returns the options that the flags select. Throws `usage` if nodes would be deleted without confirmation. */
-export function writeTreeOptions(
-  flags: WriteTreeFlagValues,
-): Required<Pick<WriteTreeOptions, 'mode' | 'dryRun' | 'ephemerals' | 'ignoreAcl'>> & CounterOptions {
+export function writeTreeOptions(flags: WriteTreeFlagValues): WriteSettings {
   const { mode, prune, 'dry-run': dryRun, ephemerals, 'ignore-acl': ignoreAcl } = flags;
   if (mode === 'mirror' && !prune && !dryRun) {
     throw new ZkdError(
@@ -70,5 +76,5 @@ export function writeTreeOptions(
     );
   }
   if (prune && mode !== 'mirror') throw new ZkdError('usage', '--prune requires --mode mirror');
-  return { mode, dryRun, ephemerals, ignoreAcl, ...counterOptions(flags) };
+  return { mode, ephemerals, ignoreAcl, ...counterOptions(flags) };
 }

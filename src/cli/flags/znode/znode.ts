@@ -7,6 +7,9 @@ import { openInput } from '../../../runtime/streams/open-input.js';
 import { readAtMost, readFileAtMost, type InputLimit } from '../../../runtime/streams/read-at-most.js';
 import { checkPath, parseAcl, type AclEntry } from '../../../zookeeper/index.js';
 import type { CommandContext } from '../../command-context.js';
+import { advanced } from '../common/help-group.js';
+import { repeatedValues } from '../common/repeated.js';
+import { withoutVariable } from '../common/without-variable.js';
 
 /**
  * Parses a path from the command line. An invalid path is reported before any server is contacted. One trailing slash,
@@ -103,13 +106,27 @@ export const aclFlag = {
     multiple: true,
     multipleNonGreedy: true,
     helpValue: 'SCHEME:ID:PERMISSIONS',
-    summary: 'ACL entry. Can be repeated. [default: world:anyone:cdrwa]',
+    summary: "ACL entry. Can be repeated. [default: the parent's ACL]",
     parse: async (input) => {
       parseEntries(input);
       return input;
     },
   }),
 };
+
+/** The `--acl` flag of commands that may also write existing znodes. */
+export const newAclFlag = (summary: string): typeof aclFlag =>
+  advanced({ acl: { ...withoutVariable(aclFlag.acl), summary } });
+
+export const exposureFlag = advanced({
+  'ignore-acl': boolean({ summary: 'Continue even if protected data becomes readable by everyone.' }),
+});
+
+/** Returns the entries of `--acl`, or undefined without that flag. */
+export function optionalAclOf(values: readonly string[] | undefined): readonly AclEntry[] | undefined {
+  const acl = aclOf(repeatedValues(values));
+  return acl.length > 0 ? acl : undefined;
+}
 
 /** Parses ACL entries. In a variable they may be on separate lines. */
 export const aclOf = (entries: readonly string[]): readonly AclEntry[] => entries.flatMap(parseEntries);

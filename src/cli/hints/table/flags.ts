@@ -4,7 +4,7 @@
  */
 import { USE_AUTH } from './commands.js';
 import { translateImageVariable } from './image-variables.js';
-import { createsEnsemble, hasFlag, isCommand, takesEnsembleSettings, type Scope } from './scope.js';
+import { createsEnsemble, forcesAsInDocker, hasFlag, isCommand, takesEnsembleSettings, type Scope } from './scope.js';
 
 /** Converts the value of an alias into the words that follow its replacement. Undefined if it has another meaning. */
 type Conversion = (value: string) => readonly string[] | undefined;
@@ -196,7 +196,7 @@ export const FLAG_HINTS: readonly FlagHint[] = [
     isCommand('containers run'),
     'this command starts a service. For a single client, use "docker run" on the network zkd-NAME',
   ),
-  instead('-f', hasFlag('force'), 'use --force'),
+  instead('-f', forcesAsInDocker, 'use --force'),
   instead('-v', hasFlag('volumes'), 'use --volumes, which removes the data'),
   instead('-o --output', isCommand('znode export'), 'pass the file as the last argument'),
   instead('-f --filter', isCommand('containers ls'), 'use --tag TAG, or run: zkd containers ls SERVICE'),

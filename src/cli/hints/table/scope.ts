@@ -24,3 +24,7 @@ export const hasFlag =
 export const createsEnsemble = isCommand('cluster up', 'cluster run');
 
 export const takesEnsembleSettings = isCommand('cluster up', 'cluster run', 'cluster restore');
+
+/** In the other commands with `--force`, that flag accepts the loss of an application's data. */
+export const forcesAsInDocker: Scope = ({ name, flags }) =>
+  flags.includes('force') && !name.startsWith('znode ') && name !== 'cluster restore';

@@ -16,7 +16,7 @@ import {
 } from './commit.js';
 import { decideStaged } from './decide.js';
 import type { ChangedKey, KeyChange } from './plan.js';
-import { ensureNode, needsRoot } from './prepare.js';
+import { ensureNode, ensureRoot, needsRoot } from './prepare.js';
 import { removeAbandonedChanges } from './staged.js';
 import { readState, ROOTS_PATH } from './state.js';
 import { waitUntilWritten, applyStaged } from './apply-staged.js';
@@ -81,7 +81,7 @@ async function tryToChange(
   );
   const { prepared, capacity, isStaged } = validated;
   if (needsRoot(prepared)) {
-    await ensureNode(session, root);
+    await ensureRoot(session, root);
     return undefined;
   }
   const { changed, steps, checks } = prepared.plan;

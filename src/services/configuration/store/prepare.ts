@@ -7,7 +7,7 @@ import {
   type AclEntry,
   type ZooKeeperSession,
 } from '../../../zookeeper/index.js';
-import { createNode } from '../../../znodes/index.js';
+import { chooseAcls, createNode, type CreateRequest } from '../../../znodes/index.js';
 import { backOff, MAX_ATTEMPTS, writeConflictError } from './commit.js';
 import { findAffectedFolders, planChange, type KeyChange, type Plan, type PlanOptions } from './plan.js';
 import { readTree, withFolders, type KeyTree } from './tree.js';
@@ -28,7 +28,7 @@ export async function preparePlan(
 ): Promise<PreparedPlan> {
   const prepared = await readPlan(session, root, changes, optionsFor);
   if (!needsRoot(prepared)) return prepared;
-  await ensureNode(session, root);
+  await ensureRoot(session, root);
   return preparePlan(session, root, changes, optionsFor);
 }
 
@@ -90,9 +90,18 @@ function deniedError(path: string, problem: string): ZkdError {
   });
 }
 
-/** Creates a node and its parents if they are missing. They are empty and have an open ACL. */
-export async function ensureNode(session: ZooKeeperSession, path: string): Promise<void> {
-  await createNode(session, { path, data: Buffer.alloc(0), parents: true }).catch(
+/** Creates a missing root. It inherits its ACL, like the keys below it. */
+export async function ensureRoot(session: ZooKeeperSession, root: string): Promise<void> {
+  await ensureNode(session, root, await chooseAcls(session, { path: root, parents: true }, { mayExist: true }));
+}
+
+/** Creates a node and its parents if they are missing. They are empty, and by default have an open ACL. */
+export async function ensureNode(
+  session: ZooKeeperSession,
+  path: string,
+  acls: Pick<CreateRequest, 'acl' | 'parentAcl'> = {},
+): Promise<void> {
+  await createNode(session, { path, data: Buffer.alloc(0), parents: true, ...acls }).catch(
     ignoreError('The znode already exists', { only: (error) => hasReason(error, 'node-exists') }),
   );
 }

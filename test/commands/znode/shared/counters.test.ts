@@ -68,6 +68,13 @@ it.each(['cp', 'mv'])('znode %s puts a single job below another parent, whose co
   expect([exitCode, counterOf('/failed')]).toEqual([0, 1]);
 });
 
+it('an import of a single job recreates its missing queue with the counter', async () => {
+  const { stdout } = await world.run('export', ['/app/queue/job-0000000009']);
+  world = createZnodeWorld();
+  expect(await world.run('import', ['-'], { input: stdout })).toMatchObject({ exitCode: 0 });
+  expect(counterOf('/app/queue')).toBe(10);
+});
+
 it('a move whose counters do not fit into one transaction needs a confirmation', async () => {
   useNumbers('/app/empty', 15_000);
   expect(await transfer('mv')).toMatchObject({ exitCode: 2 });

@@ -39,8 +39,9 @@ it('a deeper tree can be read, changed and removed', async () => {
   expect(await world.run('rm', ['/a', '--recursive', '--yes'])).toMatchObject({ exitCode: 0 });
 });
 
-it('a copy that finds a deep znode only after its first writes exits with 9', async () => {
+it('a copy writes nothing if only its last znodes are too deep', async () => {
   world.znodes.putAll(Array.from({ length: 2500 }, (_, index) => `/app/${index}`));
   world.znodes.put(`/app/z${pathOf(500)}`);
-  expect(await world.run('cp', ['/app', '/copy'])).toMatchObject({ exitCode: 9 });
+  expect(await world.run('cp', ['/app', '/copy'])).toMatchObject({ exitCode: 12 });
+  expect(world.znodes.tree.paths).not.toContain('/copy');
 });

@@ -1,9 +1,9 @@
 /**
  * Sends the same changes through the command line, the shell and the web UI. All three must report the same problems.
- * The web UI rejects some changes that the commands only warn about, because released command lines keep working.
+ * Both refuse the same changes, and the web UI also rejects a few that the commands only warn about.
  */
 import { randomUUID } from 'node:crypto';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../../src/errors.js';
 import { exitNumber } from '../../../../src/exit-codes.js';
@@ -51,6 +51,11 @@ async function addEphemeral(tree: LoggedTree): Promise<void> {
 
 function addSolr(tree: LoggedTree): void {
   for (const [path, data] of Object.entries(SOLR_ZNODES)) tree.put(path, data);
+}
+
+async function startSolr(tree: LoggedTree): Promise<void> {
+  addSolr(tree);
+  await tree.putEphemeral('/live_nodes/a_solr', '');
 }
 
 /** One change, as the arguments of a `znode` command and as a request of the web UI. */
@@ -114,6 +119,7 @@ const exposing = (prepare: Case['prepare']): Case => ({
   prepare,
   problems: [/secret data of "\/app\/vault.*readable by everyone/],
   uiRejects: 'refused',
+  commandFails: 'refused',
 });
 const refused = (change: Change, problem: RegExp): Case => ({
   prepare: () => change,
@@ -130,6 +136,11 @@ const CASES: Readonly<Record<string, Case>> = {
   'a delete of a lock': warned(after(addEphemeral, remove('/app/lock', '')), /may lose a lock/),
 
   'a delete of a Solr collection': warned(after(addSolr, remove('/collections/shop')), /Solr's .* "shop"/),
+
+  'a delete of a collection of a running Solr': {
+    ...refused(remove('/collections/shop'), /Solr is running.* "shop"/),
+    prepare: after(startSolr, remove('/collections/shop')),
+  },
 
   'a copy of a closed tree': harmless(after(closeVault, copy('/app/vault', '/copy'))),
   'a copy below the same closed parent': harmless(after(closeVault, copy('/app/vault/key', '/app/vault/copy'))),
@@ -319,34 +330,25 @@ describe.each(Object.entries(CASES))('%s', (_title, testCase) => {
   });
 });
 
-describe('a new znode below a closed parent', () => {
-  it.each([
-    ['create', '/app/vault/new secret'],
-    ['create', '/app/vault/far/new secret --parents'],
-    ['set', '/app/vault/new secret --create'],
-  ])('inherits the ACL in the web UI, and %s %s warns that it does not', async (id, line) => {
+describe('the web UI', () => {
+  it('creates a znode with the ACL of its parent', async () => {
     const tree = createTree('/app/vault/key');
     await closeVault(tree);
     await handleChange('create', { path: '/app/vault/from-ui' }, createUi(tree));
     expect((await (await connect(tree)).getAcl('/app/vault/from-ui')).acl).toEqual(parseAcl(CLOSED));
-    const { exitCode, stderr } = await tree.world.run(id, line.split(' '), { env: ENV });
-    expect([exitCode, listWarnings(stderr)]).toEqual([0, [expect.stringContaining('does not inherit')]]);
   });
 
-  it.each([
-    ['create', '/app/new data'],
-    ['create', '/app/vault/empty'],
-    ['set', '/app/vault/empty  --create'],
-    ['create', `/app/vault/new secret --acl ${CLOSED}`],
-    ['set', '/app/vault/key new --create'],
-  ])('is not reported by %s %s', async (id, line) => {
-    const tree = createTree('/app/vault/key');
-    await closeVault(tree);
-    expect(listWarnings((await tree.world.run(id, line.split(' '), { env: ENV })).stderr)).toEqual([]);
+  it('refuses a previewed delete if Solr has started since', async () => {
+    const tree = createTree();
+    addSolr(tree);
+    const ui = createUi(tree);
+    const id = randomUUID();
+    await handleChange('preview', { ...remove('/collections/shop').request, id }, ui);
+    await tree.putEphemeral('/live_nodes/a_solr', '');
+    const { problem } = (await handleChange('apply', { id }, ui)) as AppliedChange;
+    expect([problem?.code, tree.has('/collections/shop')]).toEqual(['refused', true]);
   });
-});
 
-describe('the web UI', () => {
   it('warns that a move is unfinished if it fails after its first step', async () => {
     const tree = createTree('/app/vault/key');
     await setAcl(tree, '/app/vault', `digest:${digestId(CREDENTIAL)}:rda`);
@@ -356,81 +358,6 @@ describe('the web UI', () => {
     tree.put('/app/vault/key', 'changed');
     const { problem, warnings } = (await handleChange('apply', { id }, ui)) as AppliedChange;
     expect([problem?.code, warnings]).toEqual(['partial', [expect.stringContaining('The move is unfinished')]]);
-  });
-});
-
-describe('a tree that is written without the protection of an ACL', () => {
-  const OPEN_CHILD = 'does not inherit the ACL that protects "/app/vault"';
-  const IGNORED = 'although its data is protected in the source';
-
-  /** Closes /app/vault, and replaces FOLDER and each FILE:PATH in the line with a folder and an export. */
-  async function prepare(line: string) {
-    const tree = createTree('/app/vault/key', '/app/vault/other', '/public/a', '/public/b');
-    tree.put('/empty', '');
-    await closeVault(tree);
-    const expand = async (word: string): Promise<string> => {
-      const local = inFolder(randomUUID());
-      if (word === 'FOLDER' || word === 'EMPTY') {
-        await mkdir(`${local}/vault`, { recursive: true });
-        for (const name of ['a', 'b']) await writeFile(`${local}/vault/${name}`, word === 'EMPTY' ? '' : 'secret');
-        return local;
-      }
-      if (!word.startsWith('FILE:')) return word;
-      await writeFile(local, (await tree.world.run('export', [word.slice('FILE:'.length)], { env: ENV })).stdout);
-      return local;
-    };
-    const [id = '', ...argv] = await Promise.all(line.split(' ').map(expand));
-    return async () => {
-      let warningsBeforeWrite: string[] = [];
-      const { length } = tree.znodes.tree.paths;
-      const { exitCode, stderr } = await tree.world.run(id, argv, {
-        env: ENV,
-        onOutput(soFar) {
-          if (tree.znodes.tree.paths.length === length) warningsBeforeWrite = listWarnings(soFar.stderr);
-        },
-      });
-      expect(exitCode, stderr).toBe(0);
-      return { warnings: listWarnings(stderr), warningsBeforeWrite };
-    };
-  }
-
-  it.each([
-    ['import FOLDER /app/vault/new', OPEN_CHILD],
-    ['import FILE:/public /app/vault/far/new', OPEN_CHILD],
-    ['import FILE:/app/vault /copy --ignore-acl', IGNORED],
-    ['cp /app/vault /copy --ignore-acl', IGNORED],
-    ['cp /app/vault/key /copy --ignore-acl', IGNORED],
-    ['cp /app/vault /copy --ignore-acl --dry-run', IGNORED],
-    ['cp /public /app/vault/new --ignore-acl', OPEN_CHILD],
-  ])('is reported once by %s, before the first write', async (line, text) => {
-    const run = await prepare(line);
-    const expected = [expect.stringContaining(text)];
-    expect(await run()).toEqual({ warnings: expected, warningsBeforeWrite: expected });
-  });
-
-  it.each([
-    ['import FOLDER /app/vault', OPEN_CHILD],
-    ['import FOLDER /app', OPEN_CHILD],
-    ['import FILE:/app /copy --ignore-acl', IGNORED],
-    ['cp /app /copy --ignore-acl', IGNORED],
-    ['cp /app/vault/key /public/a --ignore-acl --mode overwrite', IGNORED],
-  ])('is reported once by %s, and not by a repetition that writes nothing', async (line, text) => {
-    const run = await prepare(line);
-    expect((await run()).warnings).toEqual([expect.stringContaining(text)]);
-    expect((await run()).warnings.filter((warning) => warning.includes('everyone'))).toEqual([]);
-  });
-
-  it.each([
-    'import FOLDER /copy',
-    'import EMPTY /app/vault/new',
-    'import FILE:/app /copy',
-    'import FILE:/empty /app/vault/new',
-    'import FILE:/app/vault /app/vault/new',
-    'cp /public /copy --ignore-acl',
-    'cp /app/vault/key /app/vault --ignore-acl --mode overwrite',
-  ])('is not reported by %s', async (line) => {
-    const run = await prepare(line);
-    expect((await run()).warnings).toEqual([]);
   });
 });
 

@@ -3,6 +3,7 @@ import type { RestoreRequest } from '../../../../src/operations/backup/restore-r
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { creationsOf, SOLR_ZNODES, type Znodes } from '../../../support/application-znodes.js';
 import { logOf, snapshotOf, writeFolder } from '../../../support/data-files.js';
+import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createBackupWorld, useFolder, type BackupWorld } from '../../../support/worlds/backup-world.js';
 
@@ -39,9 +40,25 @@ describe('a restore that replaces data', () => {
     expect(warnings).toEqual([expect.stringContaining('removes Solr\'s metadata of collection "orders". ')]);
   });
 
-  it('warns about a connected application that is newer than the restored data', async () => {
+  it.each([true, false])('refuses to take a collection from a running Solr (dry run: %s)', async (dryRun) => {
     const world = await createWorldWith(SOLR_ZNODES, ['/live_nodes/10.0.0.1:8983_solr']);
-    expect(await restore(world, OTHER)).toEqual([expect.stringContaining('collection "shop"')]);
+    const members = await world.engine.listContainers({});
+    const showPlan = vi.fn();
+    const failure = await failureOf(restore(world, OTHER, { dryRun, yes: true }, { showPlan }));
+    expect(failure).toMatchObject({ code: 'refused', details: { override: '--force' } });
+    expect(failure.message).toContain('collection "shop"');
+    expect(showPlan).toHaveBeenCalledTimes(dryRun ? 1 : 0);
+    expect(await world.engine.listContainers({})).toEqual(members);
+  });
+
+  it('only warns about a running Solr with force', async () => {
+    const world = await createWorldWith(SOLR_ZNODES, ['/live_nodes/10.0.0.1:8983_solr']);
+    expect(await restore(world, OTHER, { force: true })).toEqual([expect.stringContaining('collection "shop"')]);
+  });
+
+  it('only warns if the running Solr has another root', async () => {
+    const world = await createWorldWith(LATER, ['/other/live_nodes/10.0.0.1:8983_solr']);
+    expect(await restore(world, SOLR_ZNODES)).toEqual([expect.stringContaining('collection "orders"')]);
   });
 
   it('gives the user time to cancel before it changes anything', async () => {

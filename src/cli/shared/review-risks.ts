@@ -1,0 +1,36 @@
+/** Decides which risks of a plan stop it. The commands and the web UI share this decision. */
+import { runningApplicationError } from '../../applications/index.js';
+import { ZkdError } from '../../errors.js';
+import type { ChangePlan } from '../../runtime/change.js';
+import type { CheckedPlan, Risk } from '../../znodes/index.js';
+import { describeRisk } from '../render/risks.js';
+
+/** The flags with which the user accepts a risk. */
+export interface Overrides {
+  readonly force?: boolean;
+  readonly 'ignore-acl'?: boolean;
+}
+
+export type Review = Required<Pick<ChangePlan<unknown>, 'warnings' | 'rejections'>>;
+
+/** Returns the error for a risk that the user has not accepted, or undefined if a warning is enough. */
+export function rejectionOf(risk: Risk, overrides: Overrides): ZkdError | undefined {
+  const text = String(describeRisk(risk));
+  if (risk.kind === 'exposure' && overrides['ignore-acl'] !== true) {
+    return new ZkdError('refused', text, {
+      details: { path: risk.path, override: '--ignore-acl' },
+      suggestions: ['--ignore-acl, if everyone may read that data'],
+    });
+  }
+  const liveProcess = 'danger' in risk ? risk.danger.liveProcess : undefined;
+  return liveProcess && overrides.force !== true ? runningApplicationError(text, liveProcess) : undefined;
+}
+
+export async function reviewPlan(plan: CheckedPlan, overrides: Overrides): Promise<Review> {
+  const risks = await plan.findRisks();
+  const accepted = risks.filter((risk) => !rejectionOf(risk, overrides));
+  return {
+    warnings: accepted.map((risk) => describeRisk(risk)),
+    rejections: risks.flatMap((risk) => rejectionOf(risk, overrides) ?? []),
+  };
+}

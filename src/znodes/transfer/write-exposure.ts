@@ -1,0 +1,127 @@
+/** Finds out whether an import or a copy makes secret data readable by everyone. It changes nothing. */
+import { WorkPool } from '../../runtime/async/work-pool.js';
+import { isWorldReadable, unlessMissing } from '../../zookeeper/index.js';
+import { CONCURRENCY } from '../tree/pace.js';
+import type { Risk } from '../tree/risk.js';
+import { isSecretUnder, readAcl, type TreeLocation } from '../tree/secrecy.js';
+import { absolutePath, isWithin } from '../tree/tree-path.js';
+import type { TreeRecord } from './record-format.js';
+import type { WriteTreeOptions } from './write-tree-options.js';
+
+export interface ExposureQuery extends Pick<WriteTreeOptions, 'mode' | 'ephemerals' | 'signal'> {
+  /** The path of the tree in the source. */
+  readonly root: string;
+  /** Whether an ACL above the records protects them. */
+  readonly isSecret: boolean;
+  readonly ignoreAcl: boolean;
+}
+
+type TargetState = 'missing' | 'open' | 'closed';
+
+/** A record, and what is known about its znode in the target. That is read only when it is needed. */
+interface BranchNode {
+  readonly record: TreeRecord;
+  readonly parent: BranchNode | undefined;
+  /** Whether its own ACL or that of another record protects it in the source. */
+  readonly isClosedInTree: boolean;
+  state?: Promise<TargetState>;
+  willBeSecret?: Promise<boolean>;
+}
+
+/** Returns the first exposure. The caller has checked that no znode above the target protects it. */
+export async function findWriteExposure(
+  records: AsyncIterable<TreeRecord>,
+  target: TreeLocation,
+  query: ExposureQuery,
+): Promise<Risk[]> {
+  const check = new ExposureCheck(target, query);
+  const pool = new WorkPool(CONCURRENCY, query.signal);
+  const risks: Risk[] = [];
+  let last: BranchNode | undefined;
+  for await (const record of records) {
+    if (risks.length > 0) break;
+    let parent = last;
+    while (parent && !isWithin(parent.record.path, record.path)) parent = parent.parent;
+    const node = { record, parent, isClosedInTree: parent?.isClosedInTree === true || isClosedInSource(record) };
+    last = node;
+    if (check.isSuspect(node)) await pool.add(async () => void risks.push(...(await check.findRisks(node))));
+  }
+  await pool.drain();
+  return risks.slice(0, 1);
+}
+
+const isClosedInSource = ({ acl }: TreeRecord): boolean => isSecretUnder([acl ?? undefined]);
+
+class ExposureCheck {
+  /** Whether existing znodes get the ACLs of their records. */
+  readonly #replacesAcls: boolean;
+
+  constructor(
+    private readonly target: TreeLocation,
+    private readonly query: ExposureQuery,
+  ) {
+    this.#replacesAcls = query.mode !== 'create' && !query.ignoreAcl;
+  }
+
+  /** Rules out most records without a request. */
+  isSuspect(node: BranchNode): boolean {
+    const { record } = node;
+    if (record.kind === 'ephemeral' && this.query.ephemerals !== true) return false;
+    if (this.#hasClosedAcl(record)) return false;
+    return this.#replacesAcls || this.#hasSecret(node);
+  }
+
+  async findRisks(node: BranchNode): Promise<Risk[]> {
+    if (await this.#willBeSecret(node)) return [];
+    const state = await this.#stateOf(node);
+    const path = this.#targetPathOf(node);
+    if (state === 'closed') return [{ kind: 'exposure', path, cause: 'open-in-source' }];
+    if (!this.#hasSecret(node) || !(await this.#getsData(node, state))) return [];
+    if (this.query.ignoreAcl) return [{ kind: 'ignored-acl', path }];
+    const cause = node.isClosedInTree ? 'closed-in-source' : 'leaves-parent';
+    return [{ kind: 'exposure', path: absolutePath(this.query.root, node.record.path), cause }];
+  }
+
+  #hasSecret({ record, isClosedInTree }: BranchNode): boolean {
+    return (this.query.isSecret || isClosedInTree) && Boolean(record.data?.length);
+  }
+
+  /** Whether the record's znode is closed if it gets its ACL. Without a known ACL, it is not written at all. */
+  #hasClosedAcl({ acl }: TreeRecord): boolean {
+    return !this.query.ignoreAcl && (acl === null || !isWorldReadable(acl));
+  }
+
+  #targetPathOf({ record }: BranchNode): string {
+    return absolutePath(this.target.path, record.path);
+  }
+
+  #stateOf(node: BranchNode): Promise<TargetState> {
+    node.state ??= this.#readState(node);
+    return node.state;
+  }
+
+  async #readState(node: BranchNode): Promise<TargetState> {
+    if (node.parent && (await this.#stateOf(node.parent)) === 'missing') return 'missing';
+    const acl = await readAcl(this.target.session, this.#targetPathOf(node));
+    if (acl === null) return 'missing';
+    return isSecretUnder([acl]) ? 'closed' : 'open';
+  }
+
+  #willBeSecret(node: BranchNode): Promise<boolean> {
+    node.willBeSecret ??= this.#predictSecrecy(node);
+    return node.willBeSecret;
+  }
+
+  async #predictSecrecy(node: BranchNode): Promise<boolean> {
+    if (node.parent && (await this.#willBeSecret(node.parent))) return true;
+    const state = await this.#stateOf(node);
+    return state === 'missing' || this.#replacesAcls ? this.#hasClosedAcl(node.record) : state === 'closed';
+  }
+
+  async #getsData(node: BranchNode, state: TargetState): Promise<boolean> {
+    if (state === 'missing') return true;
+    if (this.query.mode === 'create') return false;
+    const current = await unlessMissing(this.target.session.get(this.#targetPathOf(node)));
+    return current === undefined || node.record.data?.equals(current.data) !== true;
+  }
+}
