@@ -13,7 +13,7 @@ import { urlDecodeName } from './url-decode.js';
 
 const SECRET_NAME = new RegExp(`${NAME_END}$`, 'i');
 const SECRET_VALUE = /(api|access|private)[_-]?key=|\bBearer \S/i;
-/** Many of these variables are harmless, so records may have them. A quote loses little without their values. */
+/** Many of these variables are harmless, but a quote loses little without their values. */
 const POSSIBLE_SECRET_NAME = /(?:^|_)(?:key|pass|pw|(?<=_)pwd)(?:_?\d+)?$/i;
 
 /** These values are no secrets, and they often explain a crash. A key in base64 has no dot, so it is no such path. */
@@ -35,16 +35,11 @@ interface Application {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Returns whether the name or the value of a variable looks secret. An empty value reveals nothing. */
-export function isSecretVariable(name: string, value: string): boolean {
-  if (value === '') return false;
-  return SECRET_NAME.test(name) || SECRET_VALUE.test(value) || isSecretSetting(name, value) || hasCredentials(value);
-}
-
 /** Returns whether the quotes from a container's output must omit the value of a variable. */
 function isHiddenInOutput(name: string, value: string): boolean {
-  if (DURATION_NAME.test(name) && NUMBER.test(value)) return false;
-  if (isSecretVariable(name, value)) return true;
+  if (value === '' || (DURATION_NAME.test(name) && NUMBER.test(value))) return false;
+  if (SECRET_NAME.test(name) || isSecretSetting(name, value)) return true;
+  if (SECRET_VALUE.test(value) || hasCredentials(value)) return true;
   return POSSIBLE_SECRET_NAME.test(name) && !FILE_PATH.test(value);
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isSecretVariable, listSecrets, redactOutput } from '../../../src/runtime/text/application-secrets.js';
+import { listSecrets, redactOutput } from '../../../src/runtime/text/application-secrets.js';
 import { isSecretSetting } from '../../../src/runtime/text/redact.js';
 
 const redact = (text: string, env: Record<string, string>): string =>
@@ -91,7 +91,6 @@ it.each([
   ['ACCESS_TOKEN_TTL', '3000', true],
   ['TLS_KEY', '/certs/tls.key', false],
   ['HEADER', 'Authorization: ghp_16C7e42F', false],
-])('the rules for output do not decide whether a setting or a record omits %s=%s', (name, value, isSecret) => {
+])('the rules for output do not decide whether an ensemble conceals %s=%s', (name, value, isSecret) => {
   expect(isSecretSetting(name, value)).toBe(isSecret);
-  expect(isSecretVariable(name, value)).toBe(isSecret);
 });

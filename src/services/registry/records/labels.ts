@@ -9,7 +9,6 @@ import { formatList } from '../../../runtime/text/plural.js';
 import type { AdvertiseMode } from './advertise.js';
 import { RUN_LABEL } from './ownership.js';
 import type { ZkdRecord } from './records.js';
-import { describeSecretMetadata, withoutSecretMetadata } from './secret-variables.js';
 
 /** Labels that control how a container is registered. */
 export const SERVICE_LABEL = {
@@ -108,7 +107,7 @@ export interface DesiredServices {
   readonly network: string | undefined;
   /** Descriptions of the settings that cannot be applied. */
   readonly problems: readonly string[];
-  /** Warnings about settings that are left out, or that may cause problems for other clients. */
+  /** Warnings about settings that may cause problems for other clients. */
   readonly notes: readonly string[];
 }
 
@@ -124,9 +123,8 @@ export function servicesOf(container: LabelledContainer, rules: LabelRules): Des
   const zkdLabels = parseZkdLabels(labels);
   const problems = [...zkdLabels.problems];
   const ports = portsOf(container, rules, zkdLabels, problems);
-  const withoutSecrets = { ...container, env: withoutSecretMetadata(container.env) };
   const services = ports.flatMap(({ port, protocol }) => {
-    const settings = portSettings(withoutSecrets, String(port));
+    const settings = portSettings(container, String(port));
     if (settings.ignore) return [];
     const explicitName = zkdLabels.service ?? settings.name;
     if (explicitName === '' && rules.isExplicit) return [];
@@ -148,8 +146,6 @@ export function servicesOf(container: LabelledContainer, rules: LabelRules): Des
     ];
   });
   const notes = zkdLabels.payload === 'spring' ? services.map(({ service }) => springPayloadWarning(service)) : [];
-  const [first] = services;
-  if (first) notes.push(...describeSecretMetadata(container, first.service));
   return { services, network: labels[SERVICE_LABEL.network] || undefined, problems, notes };
 }
 
@@ -256,15 +252,19 @@ interface PortSettings {
   readonly metadata: Readonly<Record<string, string>>;
 }
 
+/** Matches the variables that describe an instance. Any other may be a secret, and every client can read a record. */
+const INSTANCE_VARIABLE = /^SERVICE_(\d+_)?(NAME|ID|TAGS|IGNORE)$/i;
+
 /**
  * Reads the `SERVICE_` settings for a port. `SERVICE_<port>_<key>` overrides `SERVICE_<key>`, which applies to all
- * ports; a label overrides a variable of the same name.
+ * ports; a label overrides a variable of the same name. Only labels become metadata.
  */
 function portSettings({ env, labels }: LabelledContainer, port: string): PortSettings {
   const settings = new Map<string, string>();
   const portSpecificKeys = new Set<string>();
   let idKey = '';
-  for (const [variable, value] of [...Object.entries(env), ...Object.entries(labels)]) {
+  const variables = Object.entries(env).filter(([name]) => INSTANCE_VARIABLE.test(name));
+  for (const [variable, value] of [...variables, ...Object.entries(labels)]) {
     if (!variable.startsWith('SERVICE_')) continue;
     const key = variable.slice('SERVICE_'.length).toLowerCase();
     if (portSpecificKeys.has(key)) continue;

@@ -410,47 +410,18 @@ describe('an agent with secret variables', () => {
   const recordOf = (id: string): string => server.text(`/docker/web/${id.slice(0, 12)}-80`) ?? '';
   const metadataOf = (id: string) => parseRecord('/docker/web/id', Buffer.from(recordOf(id))).metadata;
 
-  it.each([
-    ['SERVICE_PASSWORD', 'hidden'],
-    ['SERVICE_80_TOKEN', 'hidden'],
-    ['SERVICE_DB_PASS', 'hidden'],
-    ['SERVICE_URL', 'https://shop/?api_key=hidden'],
-    ['SERVICE_HEADER', 'Authorization: Bearer hidden'],
-    ['SERVICE_SECRET_ID', 'hidden'],
-    ['SERVICE_API_KEY', 'hidden'],
-    ['SERVICE_S3_ACCESS_KEY', 'hidden'],
-    ['SERVICE_ssh_private_key', 'hidden'],
-    ['SERVICE_DB', 'postgres://app:hidden@db/app'],
-    ['SERVICE_DB', 'host=db password=hidden'],
-    ['SERVICE_DB', 'app:hidden@tcp(db:3306)/app'],
-    ['SERVICE_CACHE', 'redis://:hidden@cache'],
-    ['SERVICE_LOGIN', 'digest:app:hidden'],
-    ['SERVICE_PEM', '-----BEGIN PRIVATE KEY-----\nhidden'],
-  ])('leaves %s=%j out of the record and the log', async (name, value) => {
-    const id = await run('web-1', { env: { [name]: value, SERVICE_ZONE: 'east' } });
-    const agent = start({ payload: 'spring' });
-    await expectRecords('web/web-1 IP:80');
-    expect(metadataOf(id)).toMatchObject({ zone: 'east' });
-    await expect.poll(() => agent.messages('problem'), WAIT).toEqual([expect.stringContaining(name)]);
-    expect(recordOf(id) + JSON.stringify(agent.entries)).not.toContain('hidden');
-  });
-
-  it('publishes labels and ordinary variables', async () => {
-    const env = {
-      SERVICE_TOKEN: 'hidden',
-      SERVICE_URL: 'http://shop:80/a',
-      SERVICE_ROUTING_KEY: 'b',
-      SERVICE_TAGS: 'token=c',
-    };
+  it('takes metadata only from labels', async () => {
+    const env = { SERVICE_ROLE_KEY: 'hidden', SERVICE_80_PW: 'hidden', SERVICE_TAGS: 'token=c' };
     const id = await run('web-1', { env, labels: { ...WEB, SERVICE_TOKEN: 'd', 'zkd.metadata.secret': 'e' } });
     const agent = start();
     await expectRecords('web/web-1 IP:80');
-    expect(metadataOf(id)).toEqual({ url: 'http://shop:80/a', routing_key: 'b', token: 'd', secret: 'e' });
+    expect(metadataOf(id)).toEqual({ token: 'd', secret: 'e' });
     expect(recordOf(id)).toContain('token=c');
+    expect(recordOf(id) + JSON.stringify(agent.entries)).not.toContain('hidden');
     expect(agent.messages('problem')).toEqual([]);
   });
 
-  it('corrects the record of an earlier release, and warns only once through restarts', async () => {
+  it('corrects the record of an earlier release', async () => {
     const id = await run('web-1', { env: { SERVICE_PASSWORD: 'hidden' } });
     await (await planRegisterOnce(RULES, engine, await openFakeSession(server))).apply();
     const data = recordOf(id).replace('"metadata":{}', '"metadata":{"password":"hidden"}');
@@ -459,11 +430,5 @@ describe('an agent with secret variables', () => {
     const agent = start();
     await expect.poll(() => agent.messages('changed'), WAIT).toHaveLength(1);
     expect(metadataOf(id)).toEqual({});
-    await engine.stopContainer(id);
-    await expectRecords();
-    await engine.startContainer(id);
-    await expectRecords('web/web-1 IP:80');
-    await settled();
-    expect(agent.messages('problem')).toHaveLength(1);
   });
 });

@@ -91,16 +91,16 @@ describe('the SERVICE_ settings', () => {
     expect(names({ env: { SERVICE_81_IGNORE: '1' }, exposedPorts })).toEqual(['web-80 80']);
   });
 
-  it('provide tags and an id, and all other keys become metadata', () => {
+  it('provide tags and an id, and all other labels become metadata', () => {
     const env = {
       SERVICE_TAGS: 'a,,b\\,c',
       SERVICE_ID: 'one',
-      SERVICE_REGION: 'us2',
-      SERVICE_80_CHECK_HTTP: '/up',
-      SERVICE_81_X: 'no',
-      OTHER: '1',
+      SERVICE_KEY: 'hidden',
+      SERVICE_80_PW: 'hidden',
+      SERVICE_SECRET_ID: 'hidden',
     };
-    expect(read({ env }, { tags: ['all', 'a'] }).services).toEqual([
+    const labels = { SERVICE_REGION: 'us2', SERVICE_80_CHECK_HTTP: '/up', SERVICE_81_X: 'no', OTHER: '1' };
+    expect(read({ env, labels }, { tags: ['all', 'a'] }).services).toEqual([
       {
         service: 'web',
         port: 80,
