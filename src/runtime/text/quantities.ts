@@ -46,8 +46,8 @@ export function sumMs(text: string): number {
 const ISO_TIME = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(\.\d{1,9})?)?(?:Z|[+-]\d\d:?\d\d)?)?$/;
 
 /**
- * Parses a point in time, and returns it as ISO-8601 UTC with nanoseconds. The input can be an ISO-8601 time: a date
- * alone means midnight UTC, and a time without a zone is local. It can also be a duration such as `10m`, which means
+ * Parses a point in time, and returns it as ISO-8601 UTC with nanoseconds. The input can be an ISO-8601 time, which is
+ * local unless it has a zone. A date alone means midnight. The input can also be a duration such as `10m`, which means
  * that long before `now` (milliseconds since 1970).
  */
 export function parsePointInTime(input: string, label: string, now: number): string {
@@ -56,7 +56,9 @@ export function parsePointInTime(input: string, label: string, now: number): str
   if (agoMs > 0) return withNanoseconds(Math.max(now - agoMs, 0), '');
   const match = ISO_TIME.exec(text);
   const fraction = match?.[1] ?? '';
-  const time = match ? Date.parse(text.replace(fraction, '').replace(' ', 'T')) : Number.NaN;
+  // JavaScript would read a date alone as UTC.
+  const dateTime = text.includes(':') ? text.replace(fraction, '').replace(' ', 'T') : `${text}T00:00`;
+  const time = match ? Date.parse(dateTime) : Number.NaN;
   if (!Number.isFinite(time) || !isCalendarDay(text.slice(0, 10)))
     throw invalidValue(label, input, 'a duration such as 10m, or a time such as 2026-11-22T15:48:30Z');
   return withNanoseconds(time, fraction);

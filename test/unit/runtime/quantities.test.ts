@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   formatBytes,
   formatSize,
@@ -119,6 +119,12 @@ describe('points in time', () => {
     ['2026-11-22T15:48:30.571546446Z', '2026-11-22T15:48:30.571546446Z'],
     ['2026-11-22T15:48:30.000000001-0230', '2026-11-22T18:18:30.000000001Z'],
   ])('reads %j', (input, time) => expect(parsePointInTime(input, 'Time', NOW)).toBe(time));
+
+  it('reads a date without a time as local midnight', () => {
+    vi.stubEnv('TZ', 'Asia/Tokyo');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    expect(parsePointInTime('2026-11-22', 'Time', NOW)).toBe('2026-11-21T15:00:00.000000000Z');
+  });
 
   it('reads a time without a zone as a local one', () => {
     const local = new Date(2026, 10, 22, 15, 48, 30);

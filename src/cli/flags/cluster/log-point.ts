@@ -20,10 +20,7 @@ export function logPointFlag(options: {
   return { ...pointFlag(options), explain: explainLogPoint };
 }
 
-/**
- * Explains how the value was interpreted. Times are shown in UTC to avoid confusion: a date without a time is read as
- * UTC, but a time without a zone is read as local time.
- */
+/** Explains how the value was interpreted. Times are shown in UTC, because a time without a zone is read as local. */
 function explainLogPoint(point: LogPoint): Explanation | undefined {
   if ('timeMs' in point) return { text: `${point.text} is ${formatPoint(point)} (UTC)`, isWarning: false };
   const time = asTime(point.text);
