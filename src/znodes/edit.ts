@@ -15,6 +15,9 @@ import { previewWrite } from './write.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 import { createTemporaryFolder } from '../runtime/temporary-folder.js';
 
+const LINE_FEED = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
+
 export interface EditContext extends ChangeOptions {
   /** Opens a session. Called again before writing, because the user may edit for longer than a session lives. */
   readonly open: () => Promise<ZooKeeperSession>;
@@ -151,10 +154,16 @@ async function createTemporaryFile(path: string, data: Buffer): Promise<string> 
 
 const discard = (file: string): Promise<void> => rm(dirname(file), { recursive: true, force: true });
 
+/** Removes the LF or CRLF with which an editor has ended the last line. A CR that the data has ended with stays. */
 function stripAddedNewline(before: Buffer, after: Buffer): Buffer {
-  const isAdded = after.at(-1) === 0x0a && before.at(-1) !== 0x0a;
-  return isAdded ? after.subarray(0, -1) : after;
+  const isAdded = after.at(-1) === LINE_FEED && before.at(-1) !== LINE_FEED;
+  if (!isAdded) return after;
+  const text = after.subarray(0, -1);
+  return countFinalReturns(text) > countFinalReturns(before) ? text.subarray(0, -1) : text;
 }
+
+const countFinalReturns = (data: Buffer): number =>
+  data.length - 1 - data.findLastIndex((byte) => byte !== CARRIAGE_RETURN);
 
 function notTextError(path: string, version: number): ZkdError {
   return new ZkdError('usage', `The data of "${path}" is not text`, {

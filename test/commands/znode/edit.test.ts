@@ -37,6 +37,20 @@ describe('znode edit', () => {
     expect(world.znodes.text('/app/config')).toBe('red');
   });
 
+  it.each([
+    ['a\r\nb', '\r\n', 'a\r\nb'],
+    ['a\r\nb', '\n', 'a\r\nb'],
+    ['a\r\nb\r', '\n', 'a\r\nb\r'],
+    ['a\r\nb\r', '\r\n', 'a\r\nb\r'],
+    ['a\r\nb', 'c\r\n', 'a\r\nbc'],
+    ['a\r\n', 'b\r\n', 'a\r\nb\r\n'],
+  ])('adds no line end to %j if the editor appends %j', async (before, appended, after) => {
+    world.znodes.put('/windows', { data: before });
+    const env = await editor(`printf %s '${appended}' >>"$1"`);
+    expect((await world.json('edit', ['/windows'], { env })).document).toMatchObject({ changed: after !== before });
+    expect(world.znodes.text('/windows')).toBe(after);
+  });
+
   it('leaves Ctrl-C to the editor, which may use it for something else', async () => {
     const signal = signalsFromNow();
     const started = join(folder, 'started');
