@@ -213,22 +213,36 @@ describe('containers run', () => {
     }
 
     it('skips a name that is not set, and reports its line without the text', async () => {
-      const file = await writeVariables('# a comment\n\nSTAGE=test\ns3cret\nSTAGE\ntoString\n');
+      const file = await writeVariables('# a comment\n\nSTAGE=test\ns3cret\nSTAGE\n\ntoString\n');
       const { exitCode, stderr } = await run(['--env-from', file, 'web:1']);
       expect(exitCode).toBe(0);
-      expect(stderr).toContain(`Skipped lines 4, 5 and 6 of "${file}"`);
+      expect(stderr).toContain(`Skipped lines 4, 5 and 7 of "${file}"`);
       expect(stderr).not.toContain('s3cret');
       expect(specOf('web-1').env).toMatchObject({ STAGE: 'test' });
       expect(Object.keys(specOf('web-1').env ?? {})).not.toContain('s3cret');
     });
 
-    it.each(['U0VDUkVUVA==', 'U0VDUkVUVEE=', 'U0VDUkVU+/==" '])('rejects %j after a skipped line', async (line) => {
-      await run(['web:1']);
-      const file = await writeVariables(`KEY=QUFB\nQkJC\n${line}\n`);
-      const { exitCode, stdout, stderr } = await run(['--env-from', file, 'web:1']);
-      expect(stdout + stderr).not.toMatch(/QUFB|QkJC|U0VD/);
-      expect(exitCode).toBe(2);
-      expect(stderr).toContain(`Line 3 of "${file}"`);
+    it.each(['U0VDUkVUVA==', 'U0VDUkVUVEE=', 'U0VDUkVU+w==" ', 'U0VDUkVU', 'U0VD', 'U0U='])(
+      'rejects a wrapped value that ends with %j',
+      async (line) => {
+        await run(['web:1']);
+        const file = await writeVariables(`KEY=${'QkJC'.repeat(19)}\n${line}\n`);
+        const { exitCode, stdout, stderr } = await run(['--env-from', file, 'web:1']);
+        expect(stdout + stderr).not.toMatch(/QkJC|U0VD/);
+        expect(exitCode).toBe(2);
+        expect(stderr).toContain(`Line 2 of "${file}"`);
+      },
+    );
+
+    it.each([
+      `TOKEN=${'0a'.repeat(32)}\nKEY=`,
+      `TOKEN=${'QkJC'.repeat(16)}\nAPI_KEY=`,
+      `TOKEN=${'QkJC'.repeat(16)}\nHTTP_PROXY`,
+      `TOKEN=${'QkJC'.repeat(19)}\nDEBUG=`,
+      `TOKEN=${'QkJC'.repeat(19)}\n\nKEY=`,
+      `token=${'QkJC'.repeat(8)}\noptions=`,
+    ])('accepts the variable after a long value in %j', async (text) => {
+      expect((await run(['--env-from', await writeVariables(text), 'web:1'])).exitCode).toBe(0);
     });
 
     it('accepts an empty value after a skipped line', async () => {
