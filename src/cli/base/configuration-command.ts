@@ -19,6 +19,7 @@ import {
   type KeyChange,
   type KeyDifference,
 } from '../../services/configuration/index.js';
+import { ZkdError } from '../../errors.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { declareSelf } from '../../servers/sessions/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
@@ -52,6 +53,22 @@ interface DifferenceOptions {
 
 /** The maximum number of warnings to print about one file. More warnings would push the first ones out of view. */
 const MAX_WARNINGS = 20;
+
+/** Throws `usage` for a file of Spring without `--app`, because its top-level keys would become applications. */
+function rejectSpringFile({ apps, values }: ConfigurationFile, { app, format }: FileOptions): void {
+  if (app !== undefined || format === 'plain-yaml' || !apps.has('spring')) return;
+  const name = values.get('spring/application.name')?.toString() ?? 'NAME';
+  throw new ZkdError(
+    'usage',
+    "The file looks like Spring's application.yml, whose top-level keys are not applications",
+    {
+      suggestions: [
+        advice`Run the same command with ${cmd`--app ${name}`}`,
+        'If a YAML or JSON file has an application called "spring", pass --format plain-yaml',
+      ],
+    },
+  );
+}
 
 export abstract class ConfigurationCommand<Result extends object> extends SessionCommand<Result> {
   /** Reads the keys below a prefix. If some are unreadable, warns about them and sets the exit code `partial`. */
@@ -92,7 +109,8 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
   protected async readFile(path: string, options: FileOptions): Promise<ConfigurationFile> {
     const bytes = await readInput(path, this.context.stdin, { label: 'The file', maxKilobytes: 16 * 1024 });
     const file = await parseFile(bytes, path === '-' ? 'standard input' : path, options);
-    this.warnAboutFile(file, options.app);
+    rejectSpringFile(file, options);
+    this.warnAboutFile(file);
     return file;
   }
 
@@ -102,18 +120,12 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
     return compareWithFile(await readConfiguration(session, range), file);
   }
 
-  private warnAboutFile({ apps, values, ambiguities, warnings }: ConfigurationFile, app: string | undefined): void {
+  private warnAboutFile({ ambiguities, warnings }: ConfigurationFile): void {
     for (const warning of warnings.slice(0, MAX_WARNINGS)) this.output.printWarning(warning);
     if (warnings.length > MAX_WARNINGS)
       this.output.printWarning(
         `${formatCount(warnings.length - MAX_WARNINGS, 'more warning')} about this file omitted`,
       );
-    if (app === undefined && apps.has('spring')) {
-      const name = values.get('spring/application.name')?.toString() ?? 'NAME';
-      this.output.printWarning(
-        advice`The file looks like Spring's application.yml, whose top-level keys are not applications: use ${cmd`--app ${name}`}`,
-      );
-    }
     for (const line of new Set(ambiguities.map((ambiguity) => ambiguity.line)))
       this.output.printWarning(`Line ${line} is read as text: if it is a key, add a space after its colon`);
   }

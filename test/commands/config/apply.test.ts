@@ -45,10 +45,14 @@ describe('config apply', () => {
     expect(answer).toHaveBeenCalledWith(expect.stringContaining('Set 2 keys?'));
   });
 
-  it('puts the keys of Spring’s application.yml below --app, and warns without it', async () => {
+  it('puts the keys of Spring’s application.yml below --app, and rejects the file without it', async () => {
     const input = 'server:\n  port: 8080\nspring:\n  application:\n    name: shop\n';
-    expect(await world.run('apply', ['-', '--dry-run'], { input })).toMatchObject({
-      stderr: containing('use --app shop'),
+    expect(await world.run('apply', ['-', '--yes'], { input })).toMatchObject({
+      exitCode: 2,
+      stderr: containing('with --app shop'),
+    });
+    expect(await world.run('apply', ['-', '--dry-run', '--format', 'plain-yaml'], { input })).toMatchObject({
+      stdout: containing('+ spring/application.name'),
     });
     const { stdout, stderr } = await world.run('apply', ['-', '--yes', '--app', 'shop'], { input });
     expect(stdout).toContain('+ shop/server.port  "8080"\n+ shop/spring.application.name  "shop"\n');
