@@ -1,4 +1,4 @@
-/** Node replaces the bytes of an argument that are not UTF-8 with U+FFFD. These runs have no original bytes. */
+/** Node replaces the bytes of an argument that are not UTF-8 with U+FFFD. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createZnodeWorld, type ZnodeWorld } from '../support/worlds/znode-world.js';
 
@@ -7,16 +7,17 @@ beforeEach(() => {
   world = createZnodeWorld();
 });
 
-describe('an argument with U+FFFD whose bytes zkd cannot see', () => {
-  it('gets a warning that names the way to pass data, and does not quote the argument', async () => {
+describe('an argument with U+FFFD', () => {
+  it('is rejected with the way to pass data, and is not quoted', async () => {
     const { stderr, exitCode } = await world.run('create', ['/a', 'hunter\uFFFD']);
-    expect(exitCode).toBe(0);
-    expect(stderr).toMatch(/^Warning: An argument contains U\+FFFD.* may .*--file/);
+    expect(exitCode).toBe(2);
+    expect(stderr).toMatch(/An argument contains U\+FFFD.*--file FILE, or - for stdin/s);
     expect(stderr).not.toContain('hunter');
+    expect((await world.run('get', ['/a'])).exitCode).toBe(3);
   });
 
-  it('gets a warning after "--", too', async () => {
-    expect((await world.run('create', ['/a', '--', '-\uFFFD'])).stderr).toContain('U+FFFD');
+  it('is rejected after "--", too', async () => {
+    expect((await world.run('create', ['/a', '--', '-\uFFFD'])).exitCode).toBe(2);
   });
 
   it('gets no advice about data in a command that takes none', async () => {
@@ -27,13 +28,14 @@ describe('an argument with U+FFFD whose bytes zkd cannot see', () => {
 });
 
 describe('a script of the shell', () => {
-  it('gets a warning for an escape that is not UTF-8', async () => {
-    const { stderr } = await world.run('shell', [], { input: "create /a $'caf\\351'\n" });
-    expect(stderr).toContain('An argument is not valid UTF-8');
+  it('fails at an escape that is not UTF-8', async () => {
+    const { stderr, exitCode } = await world.run('shell', [], { input: "create /a $'caf\\351'\n" });
+    expect(exitCode).toBe(2);
+    expect(stderr).toContain('U+FFFD');
     expect(stderr).not.toContain('stdin');
   });
 
-  it.each(['\uFFFD', String.raw`$'\357\277\275'`, 'café'])('gets no warning for the data %s', async (data) => {
+  it.each(['\uFFFD', String.raw`$'\357\277\275'`, 'café'])('stores the data %s', async (data) => {
     const { stderr, exitCode } = await world.run('shell', [], { input: `create /a ${data}\n` });
     expect(exitCode).toBe(0);
     expect(stderr).not.toContain('Warning');

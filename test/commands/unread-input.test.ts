@@ -1,4 +1,4 @@
-/** A command reads stdin only for `-`. If it leaves a pipe or a file unread, it says so. */
+/** If a command leaves a pipe or a file unread, it says so. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { inputFromFile, inputFromPipe } from '../support/redirected-input.js';
@@ -27,8 +27,14 @@ describe('znode create without data', () => {
     expect((await world.run('create', ['/b'], { tty: true })).stdout).toContain('/b: created with no data');
   });
 
-  it.each(REDIRECTIONS)('leaves %s unread, and names the argument that reads it', async (_, redirect) => {
-    const input = redirect('hello');
+  it('stores a file', { tags: ['linux'] }, async () => {
+    const { stderr } = await world.run('create', ['/a'], { input: inputFromFile('hello') });
+    expect(world.znodes.text('/a')).toBe('hello');
+    expect(stderr).not.toContain('stdin');
+  });
+
+  it('leaves a named pipe unread, and names the argument that reads it', async () => {
+    const input = inputFromPipe('hello');
     const { stderr, exitCode } = await world.run('create', ['/a'], { input });
     expect(exitCode).toBe(0);
     expect(stderr).toContain('zkd did not read stdin. To create a znode with that data, pass - after the path');

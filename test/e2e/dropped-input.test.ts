@@ -12,39 +12,71 @@ const ensembles = useEnsembles();
 /** Runs a script in which `zkd` works on the shared ensemble. Rejects unless it exits with 0. */
 async function runScript(script: string): Promise<{ readonly stdout: string; readonly stderr: string }> {
   const { name } = (await ensembles.share()).cluster;
-  const env = { ZKD_CLUSTER: name, NO_COLOR: '1', npm_command: undefined, npm_execpath: undefined };
+  const env = { ZKD_CLUSTER: name, NO_COLOR: '1' };
   const commands = script.replaceAll('zkd', '"$0" "$1"');
   return execa('bash', ['-ec', commands, process.execPath, RUN], { env, stdin: 'ignore' });
 }
 
-describe('an argument', () => {
-  it.each([String.raw`zkd znode create /latin $'caf\xe9'`, String.raw`zkd lock run /job -- true $'caf\xe9'`])(
-    'that is not UTF-8 gets a warning in: %s',
-    async (script) => {
-      const { stderr } = await runScript(script);
-      expect(stderr).toContain('Warning: An argument is not valid UTF-8');
-      expect(stderr).not.toContain('caf');
-    },
-  );
+const NOT_FOUND = 3;
 
-  it('with a U+FFFD that the user has typed gets no warning', async () => {
-    expect((await runScript(String.raw`zkd znode create /typed $'\xef\xbf\xbd'`)).stderr).not.toContain('Warning');
-  });
+it.each([String.raw`zkd znode create /latin $'caf\xe9'`, String.raw`zkd lock run /job -- echo $'caf\xe9'`])(
+  'an argument that is not UTF-8 is rejected in: %s',
+  async (script) => {
+    const { stdout, stderr } = await runScript(`${script} || echo $?`);
+    expect(stdout).toBe('2');
+    expect(stderr).toContain('An argument contains U+FFFD');
+    expect(stderr).not.toContain('caf');
+  },
+);
 
-  it('with U+FFFD gets a warning under npx, which has already replaced the bytes', async () => {
-    const { stderr } = await runScript(String.raw`npm_command=exec zkd znode create /npx $'\xef\xbf\xbd'`);
-    expect(stderr).toContain('Warning: An argument contains U+FFFD');
+describe('a file on stdin', () => {
+  const withFile = (script: string): string =>
+    String.raw`f=$(mktemp); trap 'rm $f' EXIT; printf 'c\nd\n' >$f; ${script}`;
+
+  it('is stored by znode create, and keeps its lines for a later loop', async () => {
+    const loop = 'while read -r n; do zkd znode create /file/$n; done';
+    const script = `{ zkd znode create /file; ${loop}; } <$f; zkd znode get /file/c; zkd znode get /file`;
+    expect((await runScript(withFile(script))).stdout).toBe('/file\n/file/c\n/file/d\nc\nd');
   });
 });
 
 describe('a pipe on stdin', () => {
-  it('keeps its lines for a loop around znode create', async () => {
-    const { stdout } = await runScript(String.raw`printf 'a\nb\n' | while read -r n; do zkd znode create /$n; done`);
-    expect(stdout).toBe('/a\n/b');
+  it.each([
+    'echo x | zkd znode create /piped',
+    '{ sleep 1; echo x; } | zkd znode create /piped',
+    'echo x | timeout 60 zkd znode create /piped',
+    'zkd znode create /piped < <(echo x)',
+  ])('with data is rejected in: %s', async (script) => {
+    const { stdout, stderr } = await runScript(`${script} || echo $?; zkd znode stat /piped || echo $?`);
+    expect(stdout).toBe(`2\n${NOT_FOUND}`);
+    expect(stderr).toContain('pass - after the path');
+  });
+
+  it.each([
+    'zkd znode create /loop- -s',
+    'timeout 60 zkd znode create /loop- -s',
+    'echo "$(zkd znode create /loop- -s)"',
+    '(zkd znode create /loop- -s <&0 &) | cat',
+  ])('keeps its lines for a loop around: %s', async (body) => {
+    const { stdout } = await runScript(String.raw`printf 'a\nb\n' | while read -r n; do echo $n; ${body}; done`);
+    expect(stdout).toMatch(/^a\n\/loop-\d+\nb\n\/loop-\d+$/);
+  });
+
+  it.each(['true | zkd znode create /idle- -s', 'sleep 4 | zkd znode create /idle- -s'])(
+    'without data is ignored in: %s',
+    async (script) => {
+      expect((await runScript(script)).stdout).toMatch(/^\/idle-\d+$/);
+    },
+  );
+
+  it('is ignored if it is the idle socket of a program that has started zkd', async () => {
+    const { name } = (await ensembles.share()).cluster;
+    const zkd = execa(process.execPath, [RUN, 'znode', 'create', '/spawned', '--cluster', name], { stdin: 'pipe' });
+    expect((await zkd).stdout).toBe('/spawned');
   });
 
   it('is not mentioned in JSON that is merged with stderr', async () => {
-    const { stdout } = await runScript('echo hello | zkd znode create /merged --json 2>&1');
+    const { stdout } = await runScript('echo hello | { zkd znode create /merged --json 2>&1; true; }');
     expect(JSON.parse(stdout)).toEqual({ path: '/merged' });
   });
 

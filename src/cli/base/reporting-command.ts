@@ -93,7 +93,7 @@ export abstract class ReportingCommand extends Command {
     await this.output.loadStyles();
     normalizeBooleanVariables(this.invocation.flags, env);
     const { takesChild, takesText } = this.ctor as typeof ReportingCommand;
-    await this.#warnAboutGarbledArguments(takesText);
+    await this.#rejectGarbledArguments(takesText);
     if (child && !takesChild && !takesText) {
       throw new ZkdError('usage', `"--" cannot be used here: "zkd ${command}" does not run another command`, {
         suggestions: [cmd`zkd ${command.split(' ')} --help`],
@@ -103,13 +103,12 @@ export abstract class ReportingCommand extends Command {
     if (!shell) await super.init();
   }
 
-  async #warnAboutGarbledArguments(takesData: boolean): Promise<void> {
-    const words = [...this.argv, ...(this.invocation.child ?? [])];
-    const suspects = words.filter((word) => word.includes('\uFFFD'));
-    if (suspects.length === 0) return;
-    const { findGarbledArgumentWarning } = await import('../input/garbled-arguments.js');
-    const warning = await findGarbledArgumentWarning(suspects, takesData, this.context);
-    if (warning !== undefined) this.output.printWarning(warning);
+  async #rejectGarbledArguments(takesText: boolean): Promise<void> {
+    const isGarbled = (word: string): boolean => word.includes('\uFFFD');
+    const isInChild = this.invocation.child?.some(isGarbled) ?? false;
+    if (!isInChild && !this.argv.some(isGarbled)) return;
+    const { rejectGarbledArgument } = await import('../input/garbled-arguments.js');
+    rejectGarbledArgument({ takesText, isInChild, shell: this.context.shell });
   }
 
   /** Reduces `argv` to the words before `--`, and replaces the aliases among them. */

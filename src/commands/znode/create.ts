@@ -1,9 +1,17 @@
 import { boolean } from '@oclif/core/flags';
-import { aclFlag, dataArgument, dataFlag, optionalAclOf, pathArgument, readData } from '../../cli/flags/znode/znode.js';
+import {
+  aclFlag,
+  dataArgument,
+  dataFlag,
+  optionalAclOf,
+  pathArgument,
+  readData,
+  readRedirectedFile,
+} from '../../cli/flags/znode/znode.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { isRedirected } from '../../cli/input/redirected-input.js';
+import { findOwnInput } from '../../cli/input/own-input.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -73,7 +81,7 @@ export default class ZnodeCreate extends SessionCommand<CreateResult> {
   static override takesText = true;
   static override changes = true;
   static override summary = 'Create a znode and print its path.';
-  static override description = `Creates a znode with DATA, or an empty one. It must not exist yet. Stdin is read only if DATA is -.
+  static override description = `Creates a znode, which must not exist yet. Without DATA it is empty, or on Linux has the data of a file on stdin. To read a pipe, pass - as DATA.
 An ephemeral znode lasts only as long as its session. With --ephemeral, the command therefore keeps running until you press Ctrl-C. In "znode shell" it returns at once, and the znode lasts until you exit the shell.`;
   static override examples = [
     {
@@ -121,10 +129,11 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
     const { args, flags } = await this.parse(ZnodeCreate);
     const mode = modeOf(flags);
     const acl = optionalAclOf(flags.acl);
-    const data = await readData(
+    const passedData = await readData(
       { data: args.data, file: flags.file, isFileExplicit: this.invocation.isExplicit('file') },
       this.context.stdin,
     );
+    const data = passedData ?? (await this.#readOwnInput());
     const request = {
       path: args.path,
       data: data ?? Buffer.alloc(0),
@@ -155,10 +164,22 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
     });
   }
 
+  /** Returns the data on stdin of a command without DATA, or undefined if zkd cannot tell whether there is any. */
+  async #readOwnInput(): Promise<Buffer | undefined> {
+    const { stdin, shell } = this.context;
+    const input = shell ? 'none' : await findOwnInput(stdin);
+    if (input === 'pipe') {
+      throw new ZkdError('usage', 'Data is waiting on stdin, but zkd reads a pipe only if DATA is -', {
+        suggestions: ['To store that data, pass - after the path', "To create an empty znode, pass '' after the path"],
+      });
+    }
+    if (input === 'file') return readRedirectedFile(stdin);
+    return input === 'none' ? Buffer.alloc(0) : undefined;
+  }
+
   #reportCreation(path: string, data: Buffer | undefined): void {
     const hasData = data !== undefined && data.length > 0;
     this.output.printCreated(path, hasData ? '' : ' with no data');
-    if (data === undefined && isRedirected(this.context.stdin))
-      this.output.mentionUnreadInput('To create a znode with that data, pass - after the path');
+    if (data === undefined) this.output.mentionUnreadInput('To create a znode with that data, pass - after the path');
   }
 }

@@ -1,4 +1,5 @@
 /** Arguments and flags of commands for znodes: paths, data, versions, ACLs. */
+import { createReadStream } from 'node:fs';
 import { custom as customArg, string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
 import { ZkdError } from '../../../errors.js';
@@ -79,6 +80,10 @@ export async function readData(
   if (data !== undefined) return Buffer.from(data);
   return file === undefined ? undefined : readFileAtMost(file, DATA_LIMIT);
 }
+
+/** Reads the regular file on stdin without moving its position, so that a loop later in the script gets its lines. */
+export const readRedirectedFile = ({ fd }: CommandContext['stdin']): Promise<Buffer> =>
+  readAtMost(createReadStream('', { fd, start: 0, autoClose: false }), DATA_LIMIT);
 
 /** Reads a whole file, or stdin for `-`. Rejects with `usage` if the input exceeds the limit. */
 export async function readInput(file: string, stdin: CommandContext['stdin'], limit = DATA_LIMIT): Promise<Buffer> {
