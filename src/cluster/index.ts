@@ -85,7 +85,13 @@ export { findAlternative } from './model/custom-settings.js';
 export { isValidInput } from './model/valid-input.js';
 export { findInvalidSetting } from './model/stored-settings.js';
 export { isClusterName, memberClusterOf, parseVolumeName } from './model/names.js';
-export { concealStoredSecrets, omitReferences, revealSecrets, type PrivateValues } from './model/private-values.js';
+export {
+  concealReleasedSecrets,
+  concealStoredSecrets,
+  omitReferences,
+  revealSecrets,
+  type PrivateValues,
+} from './model/private-values.js';
 export { readPrivateValuesOf } from './gather/private-values.js';
 export type { ActionResult } from './actions/member-actions.js';
 export { formatHostFile, withAbsoluteHostPaths } from './model/host-files.js';

@@ -5,6 +5,7 @@ import { ZkdError } from '../../errors.js';
 import {
   concealSecrets,
   hasPrivateEntries,
+  listEntries,
   listReferences,
   PRIVATE_ID_BYTES,
   type ConcealedSettings,
@@ -27,7 +28,7 @@ export const readPrivateValuesOf = async (engine: Engine, name: string): Promise
   readPrivateValues(engine, await observe(engine, name));
 
 /**
- * Replaces each secret with a reference. A value that the ensemble already has keeps its reference, so that repeating a
+ * Replaces each secret with a reference. A value that the ensemble already has keeps its form, so that repeating a
  * command changes nothing. Rejects with `usage` if the settings have a reference that is not one of this ensemble.
  */
 export async function concealExplicitSettings(
@@ -39,7 +40,10 @@ export async function concealExplicitSettings(
   const current = listReferences(observed.record?.settings ?? {});
   refuseUnknownReferences(listReferences(explicit), current);
   const values = await readPrivateValues(engine, observed);
+  const stored = listEntries(observed.record?.settings ?? {});
   return concealSecrets(explicit, ({ name, option }, position) => {
+    const isStoredAsText = stored.some((entry) => entry.name === name && entry.option === option);
+    if (isStoredAsText) return undefined;
     const reference = current.filter((candidate) => candidate.name === name)[position];
     const isUnchanged = reference !== undefined && values.get(reference.id) === option;
     return isUnchanged ? reference.id : randomBytes(PRIVATE_ID_BYTES).toString('hex');

@@ -3,8 +3,9 @@
  * replaced with a reference, such as `<private:3fa19c2e>`. Only the members' private files have the value itself. Pure.
  */
 import { createHash } from 'node:crypto';
-import { containsSecret, isSecretSetting } from '../../runtime/text/redact.js';
+import { containsSecret, endsLikeSecret, isSecretSetting } from '../../runtime/text/redact.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { isDefinedSetting } from './server-settings.js';
 import type { ExplicitSettings } from './settings.js';
 
 /** The secrets by the ids of their references. Each is written as a Java option, so `--set a=b` is `-Da=b`. */
@@ -20,7 +21,10 @@ export interface CustomEntry {
   readonly option: string;
   /** The part of the option that precedes a reference. */
   readonly prefix: string;
+  /** Whether the entry is concealed wherever it comes from. */
   readonly isSecret: boolean;
+  /** Whether the entry is concealed if it is new. An ensemble that has it as text keeps it so, and needs no restart. */
+  readonly isSecretIfNew: boolean;
 }
 
 export interface PrivateReference {
@@ -45,17 +49,22 @@ export const privateFilePath = (id: string): string => `/conf/zkd-set-${id}`;
 
 const referenceIn = (option: string): string | undefined => REFERENCE.exec(option)?.[1];
 
+const hasSecretEnding = (key: string, value: string): boolean =>
+  value !== '' && endsLikeSecret(key) && !isDefinedSetting(key);
+
 function toSetEntry(key: string, value: string): CustomEntry {
   const prefix = `-D${key}=`;
   const isSecret = isSecretSetting(key, value);
-  return { name: String(cmd`--set ${key}`), option: `${prefix}${value}`, prefix, isSecret };
+  const isSecretIfNew = isSecret || hasSecretEnding(key, value);
+  return { name: String(cmd`--set ${key}`), option: `${prefix}${value}`, prefix, isSecret, isSecretIfNew };
 }
 
 function toJavaEntry(option: string): CustomEntry {
   const [name = '-option'] = OPTION_NAME.exec(option) ?? [];
   const [, key, value = ''] = PROPERTY.exec(option) ?? [];
   const isSecret = key === undefined ? containsSecret(option) : isSecretSetting(key, value);
-  return { name: String(cmd`--java-options ${name}`), option, prefix: `${name}=`, isSecret };
+  const isSecretIfNew = isSecret || hasSecretEnding(key ?? '', value);
+  return { name: String(cmd`--java-options ${name}`), option, prefix: `${name}=`, isSecret, isSecretIfNew };
 }
 
 /** Returns the settings with the option that `replace` returns for each entry. Undefined removes the entry. */
@@ -78,12 +87,13 @@ function mapEntries<T extends CustomSettings>(settings: T, replace: (entry: Cust
   };
 }
 
-function listEntries({ set = {}, javaOptions }: CustomSettings): CustomEntry[] {
+export function listEntries({ set = {}, javaOptions }: CustomSettings): CustomEntry[] {
   const options = javaOptions?.match(/\S+/g) ?? [];
   return [...Object.entries(set).map(([key, value]) => toSetEntry(key, value)), ...options.map(toJavaEntry)];
 }
 
-const isPrivate = ({ option, isSecret }: CustomEntry): boolean => isSecret || referenceIn(option) !== undefined;
+const isPrivate = ({ option, isSecretIfNew }: CustomEntry): boolean =>
+  isSecretIfNew || referenceIn(option) !== undefined;
 
 /** Returns whether the settings contain a secret, or a reference to one. */
 export const hasPrivateEntries = (settings: CustomSettings): boolean => listEntries(settings).some(isPrivate);
@@ -94,32 +104,36 @@ export const listReferences = (settings: CustomSettings): PrivateReference[] =>
     return id === undefined ? [] : [{ id, name }];
   });
 
-/** Replaces each secret with a reference that has the id from `chooseId`. */
+/** Replaces each secret with a reference that has the id from `chooseId`. Without an id, the entry stays. */
 export function concealSecrets<T extends CustomSettings>(
   settings: T,
-  chooseId: (entry: CustomEntry, position: number) => string,
+  chooseId: (entry: CustomEntry, position: number) => string | undefined,
 ): ConcealedSettings<T> {
   const privateValues = new Map<string, string>();
   const countsByName = new Map<string, number>();
   const concealed = mapEntries(settings, (entry) => {
-    if (!entry.isSecret || referenceIn(entry.option) !== undefined) return entry.option;
+    if (!entry.isSecretIfNew || referenceIn(entry.option) !== undefined) return entry.option;
     const position = countsByName.get(entry.name) ?? 0;
-    countsByName.set(entry.name, position + 1);
     const id = chooseId(entry, position);
+    if (id === undefined) return entry.option;
+    countsByName.set(entry.name, position + 1);
     privateValues.set(id, entry.option);
     return `${entry.prefix}<private:${id}>`;
   });
   return { settings: concealed, privateValues };
 }
 
-/**
- * Conceals the secrets that zkd 0.5.0 and earlier have stored as plain text. The ids depend on `owner` and not on the
- * values, so they reveal nothing, and all labels of one ensemble lead to the same settings.
- */
+/** The id depends on `owner` and not on the value, so it reveals nothing, and is the same in all labels of an owner. */
+const deriveId = (owner: string, { name }: CustomEntry, position: number): string =>
+  createHash('sha256').update(`${owner} ${name} ${position}`).digest().toString('hex', 0, PRIVATE_ID_BYTES);
+
+/** Conceals all secrets of settings that are about to be stored without their values. */
 export const concealStoredSecrets = <T extends CustomSettings>(settings: T, owner: string): ConcealedSettings<T> =>
-  concealSecrets(settings, ({ name }, position) =>
-    createHash('sha256').update(`${owner} ${name} ${position}`).digest().toString('hex', 0, PRIVATE_ID_BYTES),
-  );
+  concealSecrets(settings, (entry, position) => deriveId(owner, entry, position));
+
+/** Conceals the secrets that zkd 0.5.0 and earlier have stored as plain text. */
+export const concealReleasedSecrets = <T extends CustomSettings>(settings: T, owner: string): ConcealedSettings<T> =>
+  concealSecrets(settings, (entry, position) => (entry.isSecret ? deriveId(owner, entry, position) : undefined));
 
 /** Replaces the references with their values. A reference without a value stays. */
 export const revealSecrets = <T extends CustomSettings>(settings: T, values: PrivateValues): T =>

@@ -9,7 +9,7 @@ import { newerFormatError, unknownLabels } from '../../runtime/stored-format.js'
 import { isAdoptionMark } from './adoption.js';
 import type { Hosts, Membership, Ports, DesiredMember } from './members.js';
 import { EARLIER_SCHEMA, LABEL, SCHEMA, type VolumeKind } from './names.js';
-import { concealStoredSecrets, listReferences, type PrivateValues } from './private-values.js';
+import { concealReleasedSecrets, listReferences, type PrivateValues } from './private-values.js';
 import type { Security } from './security.js';
 import { DEFAULT_SETTINGS, type ExplicitSettings, type Settings } from './settings.js';
 import { withoutInvalidEntries } from './stored-settings.js';
@@ -214,7 +214,7 @@ export function readRecord(labels: Labels): EnsembleRecord | undefined {
     const hosts = labels[LABEL.hosts];
     const membership = labels[LABEL.members];
     const owner = labels[LABEL.run];
-    const { settings, privateValues } = concealStoredSecrets(readSettings(labels), ensemble);
+    const { settings, privateValues } = concealReleasedSecrets(readSettings(labels), ensemble);
     return {
       cluster,
       ensemble,

@@ -171,6 +171,13 @@ const RELEASE_BY_KEY: ReadonlyMap<string, string> = new Map(
       .map((key) => [key, release] as const),
   ),
 );
+
+/** Returns whether ZooKeeper defines a setting. A metrics provider defines its own. */
+export function isDefinedSetting(key: string): boolean {
+  const name = key.replace(/^zookeeper\./, '');
+  return RELEASE_BY_KEY.has(name) || name.startsWith('authProvider.');
+}
+
 /**
  * Returns a warning for a setting that this ZooKeeper does not know, or undefined. `version` is null if unknown.
  */

@@ -3,7 +3,7 @@
  * what is secret, so the examples and addresses in a message stay readable. Pure.
  */
 import { asShellWord } from './encode-text.js';
-import { isSecretKey } from './redact.js';
+import { endsLikeSecret, isSecretKey } from './redact.js';
 import { replaceRanges, type TextRange } from './text-ranges.js';
 
 /** A secret, and the text directly before it, such as `user:`. */
@@ -62,8 +62,11 @@ function findMatches(input: string, pattern: RegExp): Credential[] {
 
 const findCredentials = (input: string): Credential[] => PATTERNS.flatMap((pattern) => findMatches(input, pattern));
 
+/** `key=value` itself is the placeholder of many messages. */
+const hasSecretEnding = (prefix: string): boolean => !/^key=$/i.test(prefix) && endsLikeSecret(prefix.slice(0, -1));
+
 const findSecretSettings = (input: string): Credential[] =>
-  findMatches(input, ASSIGNMENT).filter(({ prefix }) => isSecretKey(prefix));
+  findMatches(input, ASSIGNMENT).filter(({ prefix }) => isSecretKey(prefix) || hasSecretEnding(prefix));
 
 /** Whether a line seems to contain a user's password or a private key. */
 export const hasCredentials = (line: string): boolean => findCredentials(line).length > 0;

@@ -19,6 +19,9 @@ const SECRET_KEY = /(password|passwd|passphrase|secret|credential|(?<!throttle_)
 /** Returns whether a key's value is a secret. The super user's digest is one, because it allows offline guessing. */
 export const isSecretKey = (key: string): boolean => SECRET_KEY.test(key) || /superDigest/i.test(key);
 
+/** Returns whether a key ends like `api.key` or `db.pw`. zkd 0.11.0 and earlier have stored such values as text. */
+export const endsLikeSecret = (key: string): boolean => /(key|pw)$/i.test(key);
+
 const QUOTED_VALUE = `"[^"]*"|'[^']*'`;
 /** Matches the characters at which a value without quotes ends. */
 const SEPARATOR = /[\s,;]/;
@@ -97,7 +100,7 @@ export class Redactor {
 
   /** Redacts a value completely if its key looks secret, and otherwise like any text. */
   value(key: string, value: string): string {
-    return isSecretKey(key) ? REDACTED : this.text(value);
+    return isSecretKey(key) || endsLikeSecret(key) ? REDACTED : this.text(value);
   }
 
   /** Redacts all strings in a nested document, according to their keys. */

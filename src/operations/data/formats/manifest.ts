@@ -1,6 +1,6 @@
 /** The manifest describes a backup. It is the last file in the archive, so an archive without it is incomplete. */
 import {
-  concealStoredSecrets,
+  concealReleasedSecrets,
   DEFAULT_SETTINGS,
   omitReferences,
   type PrivateValues,
@@ -132,7 +132,7 @@ export function parseManifestWithSecrets(text: Uint8Array, file: string): Parsed
   const manifest = fields as unknown as BackupManifest;
   // A backup of an earlier release does not have the settings that were added since.
   const stored = { ...DEFAULT_SETTINGS, ...manifest.settings };
-  const { settings, privateValues } = concealStoredSecrets(stored, manifest.cluster);
+  const { settings, privateValues } = concealReleasedSecrets(stored, manifest.cluster);
   return { manifest: { ...manifest, settings }, privateValues };
 }
 

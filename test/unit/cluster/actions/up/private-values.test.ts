@@ -76,6 +76,16 @@ describe('a secret in the settings', () => {
     expect((await inspectEnsemble(world.engine, 'zk')).document.settings).toMatchObject({ javaOptions });
   });
 
+  it('is assumed if its key ends in "key" or "pw", unless ZooKeeper defines that key', async () => {
+    const set = { 'api.key': 'hunter2', dbPW: 'hunter3', 'authProvider.key': 'org.example.Provider' };
+    const explicit = { size: 1, set, javaOptions: '-Dsigning_key=hunter4' };
+    const world = await createEnsemble(explicit);
+    const { settings } = (await inspectEnsemble(world.engine, 'zk')).document;
+    expect(JSON.stringify([settings, await listPublicTexts(world)])).not.toContain('hunter');
+    expect(settings.set).toMatchObject({ 'authProvider.key': 'org.example.Provider' });
+    expect((await up(world, explicit)).changed).toBe(false);
+  });
+
   it('survives a resize, a lost member, a restart, and down and up', async () => {
     const world = await createEnsemble();
     await up(world, { size: 5 });
