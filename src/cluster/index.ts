@@ -81,10 +81,11 @@ export {
   type HelpTier,
   type Settings,
 } from './model/settings.js';
-export { findAlternative } from './model/custom-settings.js';
+export { findAlternative, rejectMisreadValues } from './model/custom-settings.js';
 export { isValidInput } from './model/valid-input.js';
 export { findInvalidSetting } from './model/stored-settings.js';
 export { isClusterName, memberClusterOf, parseVolumeName } from './model/names.js';
+export { enforcesQuotas, rejectNewMisreadValues } from './gather/stored-settings.js';
 export {
   concealReleasedSecrets,
   concealStoredSecrets,

@@ -22,6 +22,8 @@ export const WITHOUT_SYNC = ['--set', 'forceSync=no'] as const;
  * reads a log. The soak run and test/e2e/cluster/conflicts.test.ts keep the default.
  */
 export const SMALL_LOGS = isSoak ? [] : ['--set', 'preAllocSize=1024'];
+/** Without this setting, zkd refuses a hard quota. */
+const WITH_QUOTAS = ['--set', 'enforceQuota=true'] as const;
 
 /** With one thread and no garbage collection, a call of the docker CLI takes a third less CPU time. */
 const SHORT_GO_PROGRAM = { GOMAXPROCS: '1', GOGC: 'off' };
@@ -329,7 +331,12 @@ export function useEnsembles(): Ensembles {
       const name = sharedEnsembleName(size);
       shared.push(name);
       // The heap is not reduced, because servers keep the last 500 transactions in memory, and some are large.
-      const settings = [...WITHOUT_SYNC, ...SMALL_LOGS, ...(size === 1 ? [] : ['--tick-time', '500ms'])];
+      const settings = [
+        ...WITHOUT_SYNC,
+        ...SMALL_LOGS,
+        ...WITH_QUOTAS,
+        ...(size === 1 ? [] : ['--tick-time', '500ms']),
+      ];
       const { cluster } = await up(
         name,
         '--image',

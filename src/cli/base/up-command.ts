@@ -1,5 +1,12 @@
 /** The base class of `cluster up` and `cluster run`. Both take the same steps, but `run` requires a new ensemble. */
-import { DEFAULT_CLUSTER, listUsers, type UpContext, type UpRequest, type UpResult } from '../../cluster/index.js';
+import {
+  DEFAULT_CLUSTER,
+  listUsers,
+  rejectNewMisreadValues,
+  type UpContext,
+  type UpRequest,
+  type UpResult,
+} from '../../cluster/index.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { clusterArgumentWith } from '../flags/target/cluster.js';
@@ -19,6 +26,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
   protected async buildRequest(input: UpInput): Promise<UpRequest> {
     const { invocation, output, targets } = this;
     const request = await readUpRequest(input, { invocation, output, targets });
+    await rejectNewMisreadValues(request, () => this.engine());
     await warnIfContainerName(request.name, targets, output);
     const mayReadInput = input.flags.file !== undefined || input.flags['zoo-cfg'] !== undefined || invocation.child;
     if (!mayReadInput && isRedirectedForCommand(this.context.stdin))

@@ -101,28 +101,45 @@ export function findCustomSettingWarnings({ set = {}, javaOptions = null }: Cust
       ([key]) =>
         `Setting "${key}" has a backslash or a character outside ASCII, which ZooKeeper garbles when it rewrites zoo.cfg`,
     ),
-    ...findMisreadSettings(set),
-    ...findMisreadProperties(javaOptions),
+    ...findMisreadValues({ set, javaOptions }).map(({ message }) => message),
     ...findJavaOptionWarnings(javaOptions),
   ];
 }
 
-function findMisreadSettings(set: Readonly<Record<string, string>>): string[] {
+interface MisreadValue {
+  /** Identifies the setting together with its value. */
+  readonly entry: string;
+  readonly message: string;
+}
+
+/** Returns the values that the server does not read as they are meant. */
+export function findMisreadValues({ set = {}, javaOptions = null }: CustomSettings): MisreadValue[] {
+  return [...findMisreadSettings(set), ...findMisreadProperties(javaOptions)];
+}
+
+function findMisreadSettings(set: Readonly<Record<string, string>>): MisreadValue[] {
   // An empty value removes the setting.
   const entries = Object.entries(set).filter(([, value]) => value !== '');
   return entries.flatMap(([key, value]) => {
     const problem = describeMisreading(findSettingSyntax(key), key, value);
-    return problem === undefined ? [] : [`Setting "${key}" ${problem}`];
+    return problem === undefined ? [] : [{ entry: `${key}=${value}`, message: `Setting "${key}" ${problem}` }];
   });
 }
 
-function findMisreadProperties(javaOptions: string | null): string[] {
+function findMisreadProperties(javaOptions: string | null): MisreadValue[] {
   // Java uses the last of several options for one property.
   const values = new Map(listJavaProperties(javaOptions));
   return [...values].flatMap(([name, value]) => {
     const problem = describeMisreading(findPropertySyntax(name), name, value);
-    return problem === undefined ? [] : [`Java option -D${name} ${problem}`];
+    return problem === undefined ? [] : [{ entry: `-D${name}=${value}`, message: `Java option -D${name} ${problem}` }];
   });
+}
+
+/** Throws `usage` for the passed values that the server would misread, unless one of the `stored` settings has them. */
+export function rejectMisreadValues(passed: CustomSettings, stored: readonly CustomSettings[] = []): void {
+  const storedEntries = stored.flatMap(findMisreadValues).map(({ entry }) => entry);
+  const added = findMisreadValues(passed).filter(({ entry }) => !storedEntries.includes(entry));
+  if (added.length > 0) throw new ZkdError('usage', added.map(({ message }) => message).join('\n'));
 }
 
 function describeMisreading(syntax: Syntax | undefined, key: string, value: string): string | undefined {

@@ -92,6 +92,15 @@ function isPreviousValue(entry: [string, unknown]): entry is [string, string | n
   return isKnown && (value === null || typeof value === 'string');
 }
 
+/** Returns the values of `--set` among the previous values. */
+export function toPreviousSet(values: PreviousValues): Settings['set'] {
+  const entries = Object.entries(values).flatMap(([setting, value]) => {
+    const key = keyOf(setting);
+    return key === undefined || value === null ? [] : [[key, value] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
 /** Suggests the command that restores the values, if there are any. `consent` has the flags that confirm an outage. */
 export function suggestUndo(name: string, values: PreviousValues, consent: readonly string[]): Suggestion[] {
   const entries = Object.entries(values);

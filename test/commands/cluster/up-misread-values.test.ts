@@ -1,18 +1,21 @@
-/** Every way to pass a setting warns about a value that ZooKeeper would replace. */
+/** Every way to pass a setting rejects a new value that ZooKeeper would replace. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
-import { runCommand } from '../../support/run-command.js';
+import { runCommand, runJson } from '../../support/run-command.js';
 import { createWorld } from '../../support/worlds/ensemble-world.js';
 
 useFakeHostPorts();
 
-async function expectOneWarning(argv: readonly string[]): Promise<void> {
-  const { stderr, exitCode } = await runCommand('cluster:up', ['zk', '--size', '1', ...argv], createWorld());
-  expect(exitCode).toBe(0);
-  expect(stderr.match(/^Warning: .*jute\.maxbuffer.*write 4194304$/gm)).toHaveLength(1);
+async function expectRejection(argv: readonly string[]): Promise<void> {
+  const world = createWorld();
+  const before = await world.inventory();
+  const { stderr, exitCode } = await runCommand('cluster:up', ['zk', '--size', '1', ...argv], world);
+  expect(exitCode).toBe(2);
+  expect(stderr).toMatch(/jute\.maxbuffer.*write 4194304$/m);
+  expect(await world.inventory()).toEqual(before);
 }
 
 describe('cluster up with jute.maxbuffer=4M', () => {
@@ -20,18 +23,38 @@ describe('cluster up with jute.maxbuffer=4M', () => {
     ['--set', 'jute.maxbuffer=4M'],
     ['--java-options', '-Djute.maxbuffer=4M'],
     ['--env', 'JVMFLAGS=-Djute.maxbuffer=4M'],
-  ])('warns once for %s', async (flag, value) => {
-    await expectOneWarning([`${flag}=${value}`]);
+  ])('exits with 2 for %s', async (flag, value) => {
+    await expectRejection([`${flag}=${value}`]);
   });
 
   it.each([
     ['--file', 'set:\n  jute.maxbuffer: 4M\n'],
     ['--zoo-cfg', 'jute.maxbuffer=4M\n'],
-  ])('warns once for %s', async (flag, text) => {
+  ])('exits with 2 for %s', async (flag, text) => {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-settings-'));
     onTestFinished(() => rm(folder, { recursive: true }));
     const file = join(folder, 'settings');
     await writeFile(file, text);
-    await expectOneWarning([flag, file]);
+    await expectRejection([flag, file]);
   });
+});
+
+it.each([
+  ['cluster:run', ['zk']],
+  ['cluster:restore', ['zk.tar.gz', 'zk']],
+])('%s rejects it, too', async (id, argv) => {
+  const { stderr, exitCode } = await runCommand(id, [...argv, '--set', 'enforceQuota=yes'], createWorld());
+  expect(exitCode).toBe(2);
+  expect(stderr).toContain('write true');
+});
+
+it('a stored value blocks nothing, even if it is passed again or a change of it is undone', async () => {
+  const world = createWorld();
+  await world.up({ explicitSettings: { size: 1, set: { enforceQuota: 'yes' } } });
+  const up = (...argv: string[]) => runJson('cluster:up', ['zk', '--yes', ...argv], world);
+  expect((await up()).document).toMatchObject({ changed: false });
+  expect((await up('--set', 'enforceQuota=yes')).document).toMatchObject({ changed: false });
+  expect((await up('--set', 'enforceQuota=on')).exitCode).toBe(2);
+  expect((await up('--set', 'enforceQuota=true')).exitCode).toBe(0);
+  expect((await up('--set', 'enforceQuota=yes')).exitCode).toBe(0);
 });

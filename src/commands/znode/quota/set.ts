@@ -3,12 +3,15 @@ import { SessionCommand } from '../../../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../../cli/flags/target/super-user.js';
 import { pathArgument } from '../../../cli/flags/znode/znode.js';
-import { ENFORCEMENT_NOTE, exceededLimitWarnings } from '../../../cli/render/quota.js';
+import { describeLimits, ENFORCEMENT_NOTE, exceededLimitWarnings } from '../../../cli/render/quota.js';
 import { changeQuota, type QuotaCommandResult } from '../../../cli/shared/change-quota.js';
+import { findServingEnsemble } from '../../../cli/target/find-ensemble.js';
+import { enforcesQuotas } from '../../../cluster/index.js';
 import { ZkdError } from '../../../errors.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
 import { GIB } from '../../../runtime/bytes.js';
 import { parseBytes, parseWholeNumber } from '../../../runtime/text/quantities.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
 import { planQuotaUpdate, withQuotaStore } from '../../../znodes/index.js';
 
 /** Servers before 3.7 read the count as a 32-bit number. */
@@ -21,6 +24,17 @@ const countFlag = custom<number>({
 });
 const sizeFlag = custom<number>({ helpValue: 'SIZE', parse: async (input) => parseBytes(input, 'Size', 0, MAX_BYTES) });
 
+function notEnforcedError(cluster: string): ZkdError {
+  return new ZkdError(
+    'refused',
+    `Ensemble "${cluster}" does not enforce quotas, so a hard limit would reject no write`,
+    {
+      suggestions: [cmd`zkd cluster up ${cluster} --set enforceQuota=true`],
+      details: { cluster },
+    },
+  );
+}
+
 export default class ZnodeQuotaSet extends SessionCommand<QuotaCommandResult> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
@@ -32,7 +46,7 @@ export default class ZnodeQuotaSet extends SessionCommand<QuotaCommandResult> {
   static override changes = true;
   static override summary = 'Limit the number of znodes or the size of the data in a tree.';
   static override description = `Sets the limits that you pass, and keeps the others. Above a hard limit, the servers reject writes. Above a soft limit, they only log a warning.
-Quotas have no effect unless the servers run with enforceQuota=true. It is off by default, and zkd cannot check it.`;
+Quotas have no effect unless the servers run with enforceQuota=true. It is off by default, and zkd refuses a hard limit on a managed ensemble without it.`;
   static override examples = [
     {
       description: 'Reject writes above 5000 znodes',
@@ -60,14 +74,26 @@ Quotas have no effect unless the servers run with enforceQuota=true. It is off b
     const changes = { count, bytes, hardCount, hardBytes };
     if (Object.values(changes).every((limit) => limit === undefined))
       throw new ZkdError('usage', 'A quota requires a limit: use --count, --bytes, --hard-count or --hard-bytes');
+    const ensemble = await this.#findEnsemble();
+    const isHard = hardCount !== undefined || hardBytes !== undefined;
     const result = await this.sessions.run((session, _, connection) =>
       withQuotaStore(session, connection, async (store) => {
         const change = await planQuotaUpdate(store, args.path, changes);
+        if (isHard && ensemble?.isEnforcing === false) {
+          if (this.isDryRun) this.output.summarize(describeLimits(args.path, change.limits, true));
+          throw notEnforcedError(ensemble.name);
+        }
         return changeQuota(args.path, change, this.changeOptions, this.output);
       }),
     );
     for (const warning of exceededLimitWarnings(result.limits, result.usage)) this.output.printWarning(warning);
-    this.output.printInfo(ENFORCEMENT_NOTE);
+    if (!ensemble?.isEnforcing) this.output.printInfo(ENFORCEMENT_NOTE);
     return result;
+  }
+
+  /** Returns the managed ensemble behind the target. Other servers do not report whether they enforce quotas. */
+  async #findEnsemble(): Promise<{ readonly name: string; readonly isEnforcing: boolean | undefined } | undefined> {
+    const name = await findServingEnsemble(await this.targets.first(), this.targets.context);
+    return name === undefined ? undefined : { name, isEnforcing: await enforcesQuotas(await this.engine(), name) };
   }
 }

@@ -1,5 +1,10 @@
 import { beforeEach, describe, expect, it } from 'vitest';
+import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
+import { runCommand } from '../../../support/run-command.js';
+import { createWorld } from '../../../support/worlds/ensemble-world.js';
 import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../../support/worlds/znode-world.js';
+
+useFakeHostPorts();
 
 const LIMITS = '/zookeeper/quota/app/jobs/zookeeper_limits';
 let world: ZnodeWorld;
@@ -51,4 +56,22 @@ describe('a quota', () => {
     expect(await world.run('quota:rm', ['/app/jobs'])).toMatchObject({ exitCode: 0 });
     expect(quotaZnodes()).toEqual([]);
   });
+});
+
+it('a hard quota is refused until the managed ensemble enforces quotas', async () => {
+  const managed = { ...createWorld(), znodes: world.znodes };
+  await managed.up({ explicitSettings: { size: 1 } });
+  const set = (...argv: string[]) => runCommand('znode:quota:set', ['/app/jobs', '--cluster', 'zk', ...argv], managed);
+  const refused = await set('--hard-count', '5', '--yes');
+  expect(refused.exitCode).toBe(12);
+  expect(refused.stderr).toContain('zkd cluster up zk --set enforceQuota=true');
+  const dryRun = await set('--hard-bytes', '5', '--dry-run');
+  expect(dryRun.exitCode).toBe(12);
+  expect(dryRun.stdout).toContain('would have a hard limit');
+  expect(quotaZnodes()).toEqual([]);
+  expect((await set('--count', '5')).exitCode).toBe(0);
+  await managed.up({ explicitSettings: { set: { enforceQuota: 'true' } }, yes: true });
+  const accepted = await set('--hard-count', '5');
+  expect(accepted.exitCode).toBe(0);
+  expect(accepted.stderr).not.toContain('enforceQuota');
 });
