@@ -114,6 +114,12 @@ export type { UpContext } from './gather/up-context.js';
 export { WAIT_STATES, waitForEnsemble, type WaitResult } from './actions/lifecycle/wait.js';
 export { watchStatus, type StatusUpdate } from './health/status/watch-status.js';
 export {
+  listEnsembleRequirements,
+  listServerRequirements,
+  meetsRequirement,
+  type AccessRequirement,
+} from './member/access-requirements.js';
+export {
   compareServer,
   type ExternalServerSettings,
   type Protection,
@@ -134,6 +140,7 @@ export {
   mountsUserFolder,
   readUserFolder,
 } from './actions/users/container-user.js';
+export { findSettingsOfVolumes } from './observe/volume-settings.js';
 export type { RestoreMark } from './model/record.js';
 export { readSuperUserAccess } from './actions/users/super-credential.js';
 export { heal, type HealResult } from './actions/lifecycle/heal.js';

@@ -74,7 +74,8 @@ it('separate transaction logs are found in the container, and in the volumes aft
   await startOldServer(container, volumes, `ZOO_DATA_LOG_DIR=${BITNAMI_LOG_PATH}`);
   await docker('stop', container);
   const restore = (...args: string[]) => zkd(['cluster', 'restore', name, '--size', '1', ...args], { env: SETTINGS });
-  const planned = await restore('--from-container', container, '--dry-run');
+  expect((await restore('--from-container', container)).exitCode).toBe(12);
+  const planned = await restore('--from-container', container, '--no-secure', '--dry-run');
   const [data] = /^data: .*/m.exec(planned.stdout) ?? expect.unreachable(planned.stderr);
 
   await docker('rm', container);

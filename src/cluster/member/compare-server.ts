@@ -1,9 +1,15 @@
 /** Finds the settings of an external server that an ensemble does not have. Pure. */
 import { minMemoryFor } from '../model/check-settings.js';
 import { isSwitchedOn, valueOfSetting } from '../model/file-settings.js';
-import { findSettingWarning, isJavaProperty, LOGIN_SETTINGS } from '../model/server-settings.js';
+import { findSettingWarning, isJavaProperty } from '../model/server-settings.js';
 import { formatSetting, SETTINGS, type ExplicitSettings, type Settings } from '../model/settings.js';
 import { isValidInput } from '../model/valid-input.js';
+import {
+  hasJaasFile,
+  listServerRequirements,
+  type AccessRequirement,
+  type ServerProperties,
+} from './access-requirements.js';
 import { staticSettings } from './zoo-cfg.js';
 
 export interface ExternalServerSettings {
@@ -21,14 +27,14 @@ export interface SettingDifference {
   readonly flags: readonly string[];
 }
 
-export type Protection = 'required-login' | 'sasl' | 'tls';
+/** What a server offers to its clients, whether or not it requires that. */
+export type Protection = 'sasl' | 'tls';
 
 export interface ServerComparison {
+  readonly requirements: readonly AccessRequirement[];
   readonly lostProtections: readonly Protection[];
   readonly differences: readonly SettingDifference[];
 }
-
-type Properties = Pick<Settings, 'set' | 'javaOptions'>;
 
 const DEFAULT_TICK_TIME_MS = 3000;
 /** The defaults of ZooKeeper that zkd replaces. */
@@ -40,7 +46,6 @@ const WRITTEN_DEFAULTS: Readonly<Record<string, string>> = {
   maxCnxns: '0',
 };
 const WHITELIST_KEY = '4lw.commands.whitelist';
-const JAAS_PROPERTY = 'java.security.auth.login.config';
 /** Matches the keys that depend on where the server runs. */
 const PLACEMENT_KEY = /^(admin\.|election|quorumListenOnAllIPs$|db\.autocreate$)/;
 /** Matches the keys that `--set` rejects, although clients may depend on them. */
@@ -61,12 +66,13 @@ export function compareServer(
   // ZooKeeper ignores Java properties in zoo.cfg.
   const entries = [...server.zooCfg].filter(([key]) => !isJavaProperty(key));
   const set = { ...REPLACED_DEFAULTS, ...Object.fromEntries(entries) };
-  const source: Properties = { set, javaOptions: server.javaOptions.join(' ') };
+  const source: ServerProperties = { set, javaOptions: server.javaOptions.join(' ') };
   const keys = new Set([...Object.keys(set), ...server.javaOptions.map(keyOfOption)].filter(isServerKey).sort());
   const comparedKeys = [...keys].filter(
     (key) => !PLACEMENT_KEY.test(key) && valueOfSetting(explicit, key) === undefined,
   );
   return {
+    requirements: listServerRequirements(source),
     lostProtections: findLostProtections(source, target),
     differences: [
       ...compareLimits(server, target, explicit),
@@ -79,19 +85,15 @@ export function compareServer(
 const keyOfOption = (option: string): string => PROPERTY_OPTION.exec(option)?.[1] ?? '';
 const isServerKey = (key: string): boolean => ACL_KEY.test(key) || findSettingWarning(key, null) === undefined;
 
-const requiresLogin = (settings: Properties): boolean => LOGIN_SETTINGS.some((key) => isSwitchedOn(settings, key));
-const hasJaasFile = (settings: Properties): boolean => valueOfSetting(settings, JAAS_PROPERTY) !== undefined;
-const hasTls = (settings: Properties): boolean =>
-  'secureClientPort' in settings.set ||
+const offersTls = (settings: ServerProperties): boolean =>
   ['client.portUnification', 'sslQuorum'].some((key) => isSwitchedOn(settings, key));
 
-function findLostProtections(source: Properties, target: Settings): Protection[] {
+function findLostProtections(source: ServerProperties, target: Settings): Protection[] {
   // ZooKeeper does not read this key, but Bitnami's image writes it when it creates a JAAS file.
   const hasSasl = hasJaasFile(source) || 'requireClientAuthScheme' in source.set;
   const lost: Protection[] = [];
-  if (requiresLogin(source) && !requiresLogin(target)) lost.push('required-login');
-  else if (hasSasl && !hasJaasFile(target)) lost.push('sasl');
-  if (hasTls(source) && !hasTls(target) && !target.secure) lost.push('tls');
+  if (hasSasl && !hasJaasFile(target)) lost.push('sasl');
+  if (offersTls(source) && !offersTls(target) && !target.secure) lost.push('tls');
   return lost;
 }
 
@@ -121,7 +123,7 @@ function compareLimits(
   });
 }
 
-function compareKey(key: string, source: Properties, target: Settings): SettingDifference | undefined {
+function compareKey(key: string, source: ServerProperties, target: Settings): SettingDifference | undefined {
   const value = valueOfSetting(source, key);
   const zooCfg = staticSettings({ ...target, internalPort: 0 }, '');
   const current = zooCfg.get(key) ?? valueOfSetting(target, key) ?? WRITTEN_DEFAULTS[key];

@@ -181,6 +181,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
         checkName: (chosen) => this.#useTarget(chosen, from, argument),
         before: flags.before,
         dryRun: flags['dry-run'],
+        showPlan: (steps) => this.output.print(steps),
         yes: flags.yes,
         force: flags.force,
         replace: flags.replace,

@@ -33,10 +33,11 @@ import {
   type SourceContext,
 } from '../data/index.js';
 import { findInheritedSettings } from './inherited-settings.js';
+import { findOpenRestoreError, listRecordedRequirements } from './open-restore.js';
 import { estimateHeapOfState } from './required-heap.js';
 import { DataRequirements, requireSettings, type TargetServers } from './required-settings.js';
 import type { RestoreRequest } from './restore-request.js';
-import { warnAboutSourceSettings } from './source-settings.js';
+import { compareSources, warnAboutSourceSettings } from './source-settings.js';
 import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
 import type { ActionContext } from '../../action-context.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -49,6 +50,8 @@ export interface RestorePlan {
   readonly state: LoadedState<DataRequirements>;
   readonly explicitSettings: ExplicitSettings;
   readonly members: MembersPlan;
+  /** The error with which a dry run ends after it has shown the plan. A real run throws it at once. */
+  readonly rejection: ZkdError | undefined;
 }
 
 /**
@@ -127,7 +130,12 @@ async function planWithNewestSnapshot(
   const sized = isHeapOfUser ? chosen : withHeap(chosen, settings.heapBytes, requiredHeapBytes, context.observer);
   const explicitSettings = withRequiredSettings(sized, state, { settings, explicit, version }, context.observer);
   const targetSettings = mergeSettings(settings, explicitSettings);
-  await warnAboutSourceSettings(request, targetSettings, context);
+  const containers = await compareSources(request, targetSettings, context);
+  const recorded = await listRecordedRequirements(request.from, opened, context.engine);
+  const requirements = [...recorded, ...containers.flatMap((group) => group.requirements)];
+  const rejection = findOpenRestoreError(request, requirements, target.settings, targetSettings);
+  if (rejection && !dryRun) throw rejection;
+  warnAboutSourceSettings(containers, name, context.observer);
   const up = toUpRequest(request, { backup: ensemble, explicitSettings });
   const members = await planRestoredMembers(up, context);
   const { data, files } = backup
@@ -154,6 +162,7 @@ async function planWithNewestSnapshot(
     state,
     explicitSettings,
     members,
+    rejection,
   };
 }
 

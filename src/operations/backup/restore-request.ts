@@ -8,6 +8,8 @@ export interface RestoreRequest {
   /** If set, the state just before this point is restored. */
   readonly before?: LogPoint;
   readonly dryRun: boolean;
+  /** Prints the plan of a dry run that is about to be refused. */
+  readonly showPlan?: (steps: readonly string[]) => void;
   /** Confirms all questions in advance. */
   readonly yes: boolean;
   /** Whether to replace the metadata of a running application. */

@@ -127,6 +127,10 @@ async function executeRestore(
       if (target.exists && !target.earlier?.stopped && !earlier?.isFilled)
         await checkCurrentDataBackup(name, saveOptions(request, target), context);
       if (!target.exists && !target.earlier?.saved) context.observer.warn(TOKENS_CAN_GO_BACK);
+      if (plan.rejection) {
+        request.showPlan?.(steps);
+        throw plan.rejection.with({ details: { ...plan.rejection.details, plan: steps } });
+      }
       return { cluster: null, changed: true, plan: steps, outages: [], tookMs: 0, backup, saved: null, dryRun };
     },
     apply: () => applyRestore(request, plan, target, context),

@@ -11,6 +11,7 @@ import type { ActionContext } from '../../action-context.js';
 import type { Engine } from '../../engine/index.js';
 import { findConfiguredHeap } from '../../runtime/java-memory.js';
 import { manualPage } from '../../runtime/manual.js';
+import type { StepObserver } from '../../runtime/step-observer.js';
 import { pluralize } from '../../runtime/text/plural.js';
 import { parseBytes } from '../../runtime/text/quantities.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
@@ -27,34 +28,31 @@ const DEFAULT_HEAPS: Readonly<Record<string, string>> = {
 /** A later variable overrides an earlier one. */
 const OPTION_VARIABLES = ['JAVA_TOOL_OPTIONS', 'KAFKA_OPTS', 'SERVER_JVMFLAGS', 'JVMFLAGS'];
 
-const MOVE_LOGINS = `To move the logins, see ${manualPage('ensembles.md')}`;
 const LOST_PROTECTIONS: Readonly<Record<Protection, string>> = {
-  'required-login': `required a login, but the ensemble accepts clients without it. ${MOVE_LOGINS}`,
-  sasl: `had SASL logins, but the ensemble has none, so clients cannot use the znodes whose ACLs require a login. ${MOVE_LOGINS}`,
+  sasl: `had SASL logins, but the ensemble has none, so clients cannot use the znodes whose ACLs require a login. To move the logins, see ${manualPage('moving.md')}`,
   tls: 'used TLS, but the ensemble accepts plain connections without a certificate. To require TLS, use --secure',
 };
 
 /** Containers with the same differences. */
-interface SourceGroup extends ServerComparison {
+export interface SourceGroup extends ServerComparison {
   readonly containers: readonly string[];
 }
 
-/** Warns about lost logins and TLS first, and then about the other settings that `target` does not have. */
-export async function warnAboutSourceSettings(
-  request: NamedRequest,
-  target: Settings,
-  context: ActionContext,
-): Promise<void> {
-  const { observer } = context;
-  const groups = await compareSources(request, target, context);
+/** Warns about lost logins and TLS first, and then about the other settings that the ensemble does not have. */
+export function warnAboutSourceSettings(
+  groups: readonly SourceGroup[],
+  ensemble: string,
+  observer: StepObserver,
+): void {
   for (const group of groups) {
     for (const protection of group.lostProtections)
       observer.warn(`ZooKeeper in ${describeContainers(group)} ${LOST_PROTECTIONS[protection]}`, 'urgent');
   }
-  for (const warning of groups.flatMap((group) => describeDifferences(group, request.name))) observer.warn(warning);
+  for (const warning of groups.flatMap((group) => describeDifferences(group, ensemble))) observer.warn(warning);
 }
 
-async function compareSources(
+/** Compares the containers whose data is restored with `target`. */
+export async function compareSources(
   { from, settings }: NamedRequest,
   target: Settings,
   { engine, observer }: ActionContext,

@@ -9,6 +9,7 @@ keys='tickTime|maxClientCnxns|(init|sync)Limit|autopurge\.purgeInterval|admin\.(
 keys+='|extendedTypesEnabled|emulate353TTLNodes|digest\.enabled|closeSessionTxn\.enabled|snapshot\.trust\.empty'
 keys+='|DigestAuthenticationProvider\.digestAlg|jute\.maxbuffer\.extrasize|file\.encoding|autopurge\.snapRetainCount'
 keys+='|clientPort|clientPortAddress|secureClientPort|client\.portUnification|skipACL|quorumListenOnAllIPs'
+keys+='|sessionRequireClientSASLAuth|enforce\.auth\.enabled|requireClientAuthScheme'
 printf '%s\n' "${words[@]}" | sed -nE "s/^-Xmx/heap=/p; s/^-D(zookeeper\.)?((jute\.maxbuffer|4lw\.commands\.whitelist|$keys)=)/\2/p"
 if [[ $config ]]; then
   sed -nE "s/^\s*($keys)\s*[=:]\s*(\S+).*/\1=\4/p; s/^\s*(4lw\.commands\.whitelist)\s*[=:]\s*/\1=/p" "$config"

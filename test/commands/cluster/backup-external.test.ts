@@ -63,6 +63,16 @@ describe('a backup of external servers', () => {
     expect(settings.set).toEqual({ 'jute.maxbuffer': '4194304', extendedTypesEnabled: 'true' });
   });
 
+  it('records what the server requires of its clients, so that a restore starts no open ensemble', async () => {
+    await useEngine();
+    await servers.setFacts('enforce.auth.enabled=true', 'secureClientPort=2281');
+    const { file, backup } = await servers.backUpToFolder();
+    expect(backup).toMatchObject({ version: 1, external: { requirements: ['login', 'tls'] } });
+    const refused = await servers.run('cluster:restore', [file, 'copy']);
+    expect(refused.exitCode, refused.stderr).toBe(12);
+    expect(refused.stderr).toContain('require a login and TLS');
+  });
+
   it('can be written to stdout, and read by znode history', async () => {
     const file = join(servers.folder, 'piped.tar.gz');
     await writeFile(file, (await servers.backUp('-')).bytes);

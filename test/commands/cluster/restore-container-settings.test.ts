@@ -90,11 +90,31 @@ describe('cluster restore --from-container', () => {
   });
 
   it.each([
-    ['sessionRequireClientSASLAuth=true', '', 'required a login'],
-    ['', '-Dzookeeper.enforce.auth.enabled=true', 'required a login'],
-    ['requireClientAuthScheme=sasl', '', 'had SASL logins'],
+    ['sessionRequireClientSASLAuth=true', '', 'a login'],
+    ['', '-Dzookeeper.enforce.auth.enabled=true', 'a login'],
+    ['requireClientAuthScheme=sasl', '', 'a login'],
+    ['secureClientPort=2281', '', 'TLS'],
+  ])('starts no open ensemble for "%s%s" without --no-secure', async (settings, options, expected) => {
+    await createServer(settings, { env: { KAFKA_OPTS: options } });
+    const refused = await world.run('cluster:restore', 'moved --from-container old --size 1 --yes');
+    expect(refused).toMatchObject({ exitCode: 12, stdout: '', mutations: [] });
+    expect(refused.stderr).toMatch(new RegExp(`require ${expected},.*--no-secure`, 's'));
+    await restore('--dry-run --secure');
+    await restore('--no-secure');
+  });
+
+  it('prints the plan of a dry run before it refuses', async () => {
+    await createServer('secureClientPort=2281');
+    const line = 'moved --from-container old --size 1 --dry-run';
+    const planned = await world.run('cluster:restore', line);
+    expect(planned).toMatchObject({ exitCode: 12, stdout: expect.stringContaining('to all members') as string });
+    const { stdout } = await world.run('cluster:restore', `${line} --json`);
+    expect(JSON.parse(stdout)).toMatchObject({ error: { details: { override: '--no-secure' } } });
+  });
+
+  it.each([
     ['', '-Djava.security.auth.login.config=/jaas.conf', 'had SASL logins'],
-    ['secureClientPort=2281', '', 'used TLS'],
+    ['client.portUnification=true', '', 'used TLS'],
   ])('warns first about "%s%s", even with --quiet', async (settings, options, expected) => {
     await createServer(settings, { env: { KAFKA_OPTS: options } });
     const warnings = await restore();

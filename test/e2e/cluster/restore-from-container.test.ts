@@ -61,6 +61,7 @@ it('an import lists the settings of the old container, and the suggested command
     '--from-container',
     source,
     '--size=1',
+    '--no-secure',
     '--client-port=auto',
     '--image',
     IMAGE,

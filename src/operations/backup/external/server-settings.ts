@@ -1,5 +1,11 @@
 /** Turns the configuration of an external server into the settings of an ensemble that can hold its data. Pure. */
-import { CHARSET_PROPERTY, DEFAULT_SETTINGS, type Settings } from '../../../cluster/index.js';
+import {
+  CHARSET_PROPERTY,
+  DEFAULT_SETTINGS,
+  listServerRequirements,
+  type AccessRequirement,
+  type Settings,
+} from '../../../cluster/index.js';
 import { GIB, MIB } from '../../../runtime/bytes.js';
 import { parseBytes } from '../../../runtime/text/quantities.js';
 import { MAX_HEAP_BYTES } from '../../../zookeeper/index.js';
@@ -37,6 +43,9 @@ export function toEnsembleSettings(configured: ReadonlyMap<string, string>, isSt
     javaOptions: NAME.test(charset) ? `-D${CHARSET_PROPERTY}=${charset}` : null,
   };
 }
+
+export const toRequirements = (configured: ReadonlyMap<string, string>): AccessRequirement[] =>
+  listServerRequirements({ set: Object.fromEntries(configured), javaOptions: null });
 
 function toHeapBytes(size: string): number {
   if (!/^\d+[kmg]?$/i.test(size)) return USUAL_HEAP_BYTES;

@@ -1,5 +1,5 @@
 /** Makes one external server a source of a backup. */
-import type { Settings } from '../../../cluster/index.js';
+import type { AccessRequirement, Settings } from '../../../cluster/index.js';
 import type { ServerInspector } from '../../../servers/connection/index.js';
 import { hasCode, ZkdError } from '../../../errors.js';
 import { Unavailable, type Scope } from '../../../servers/access/index.js';
@@ -19,7 +19,7 @@ import { estimateHeapOfCopy } from '../required-heap.js';
 import { unloadableError, VerificationServer } from '../verification-server.js';
 import { FileCheck } from './file-check.js';
 import { copyNameOf, type ExternalNames } from './names.js';
-import { toEnsembleSettings } from './server-settings.js';
+import { toEnsembleSettings, toRequirements } from './server-settings.js';
 import { sendTestWrite, type WriteOptions } from './test-write.js';
 import { selectLoadableFiles } from './unconfirmed-files.js';
 import { verifierFor, type Verifier } from './verifier.js';
@@ -47,6 +47,7 @@ interface CopiedServer {
   readonly status: Pick<ServerStatus, 'version' | 'nodeCount'>;
   readonly unconfirmed?: Unconfirmed;
   readonly settings: Settings;
+  readonly requirements: readonly AccessRequirement[];
   readonly check: FileCheck;
   readonly verifier: Verifier | SkippedCheck;
 }
@@ -65,6 +66,7 @@ async function openSource(address: Address, options: SourceOptions, scope: Scope
   const server = requireFiles(await opening);
   const verifier = verifierFor(status.version, await options.verifier);
   const settings = toEnsembleSettings(server.settings, status.mode === 'standalone');
+  const requirements = toRequirements(server.settings);
   // The names matter only if a temporary server finds a wrong digest.
   const check = new FileCheck(session, { readsAllChanges: !('check' in verifier) });
   return {
@@ -72,7 +74,10 @@ async function openSource(address: Address, options: SourceOptions, scope: Scope
     // If the server has started a snapshot since the test write, only an older log has that write.
     since: status.zxid ?? undefined,
     checkCopy: (copy) => check.finish(copy),
-    ...verifyAndDescribe({ name: formatServer(address), names, status, settings, check, verifier }, options),
+    ...verifyAndDescribe(
+      { name: formatServer(address), names, status, settings, requirements, check, verifier },
+      options,
+    ),
   };
 }
 
@@ -83,6 +88,7 @@ export function unconfirmedSource({ copy, unconfirmed }: BestCopy, options: Sour
     const verifier = await options.verifier;
     const isStandalone = copy.members.size === 0 && !copy.settings.has('dynamicConfigFile');
     const settings = toEnsembleSettings(copy.settings, isStandalone);
+    const requirements = toRequirements(copy.settings);
     const check = new FileCheck(undefined, { readsAllChanges: true });
     const status = { version: null, nodeCount: null };
     return {
@@ -90,7 +96,10 @@ export function unconfirmedSource({ copy, unconfirmed }: BestCopy, options: Sour
       checkCopy({ zxid }) {
         if (zxid < state.zxid) throw new ZkdError('failure', 'Its files have changed since zkd compared them');
       },
-      ...verifyAndDescribe({ name, names: options.names, status, settings, check, verifier, unconfirmed }, options),
+      ...verifyAndDescribe(
+        { name, names: options.names, status, settings, requirements, check, verifier, unconfirmed },
+        options,
+      ),
     };
   };
   return { name: `server ${name}`, open };
@@ -123,7 +132,7 @@ function requireFiles<T>(part: T | Unavailable): T {
 }
 
 function describeBackup(server: CopiedServer, copy: DataCopy, loaded: LoadResult | undefined): SourceFacts {
-  const { name, names, status, check, unconfirmed } = server;
+  const { name, names, status, requirements, check, unconfirmed } = server;
   const skippedCheck = findSkippedCheck(server, loaded);
   const verified = !skippedCheck && loaded && 'znodes' in loaded ? loaded : undefined;
   if (verified?.inconsistency) throw unloadableError(verified.inconsistency);
@@ -135,6 +144,7 @@ function describeBackup(server: CopiedServer, copy: DataCopy, loaded: LoadResult
       userZnodes: status.nodeCount === null ? null : Math.max(status.nodeCount - BUILT_IN_ZNODES, 0),
       oldestCreations: check.oldestCreations,
       skippedCheck,
+      ...(requirements.length > 0 && { requirements }),
     },
     unconfirmed,
     zookeeper: status.version,

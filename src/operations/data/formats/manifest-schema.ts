@@ -49,6 +49,7 @@ const EXTERNAL: Schema = {
   userZnodes: nullable(Number.isSafeInteger),
   oldestCreations: listOf(isText),
   skippedCheck: nullable(objectOf({ check: isText, reason: isText })),
+  requirements: optional(listOf(isText)),
 };
 
 const UNCONFIRMED: Schema = {

@@ -3,6 +3,7 @@ import {
   concealReleasedSecrets,
   DEFAULT_SETTINGS,
   omitReferences,
+  type AccessRequirement,
   type PrivateValues,
   type Settings,
   type UnacceptedLoss,
@@ -36,6 +37,8 @@ export interface ExternalOrigin {
   readonly oldestCreations: readonly string[];
   /** The check that was left out, or null if there is none. zkd's own checks of the files always run. */
   readonly skippedCheck: SkippedCheck | null;
+  /** What the server required of its clients. It is absent if that is nothing, and in backups of earlier versions. */
+  readonly requirements?: readonly AccessRequirement[];
 }
 
 /** What may be missing from files that were read without a quorum. */
