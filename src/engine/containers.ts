@@ -87,6 +87,8 @@ export interface ContainerSpec {
   readonly networkAliases?: readonly string[];
   /** The options in the container's resolv.conf. They replace those of the engine's host. */
   readonly dnsOptions?: readonly string[];
+  /** Kernel parameters of the container's namespaces. They do not apply on a swarm. */
+  readonly sysctls?: Readonly<Record<string, string>>;
   readonly ports?: readonly PortBinding[];
   readonly mounts?: readonly VolumeMount[];
   /** Target path -> mount options, e.g. `{"/logs": "mode=1777,size=64m"}`. */

@@ -132,6 +132,11 @@ export interface Engine extends ContainerCalls, ContainerIoCalls, ImageCalls, Ne
    * 23.0.2 sends its queries to the container's own loopback address instead.
    */
   keepsLoopbackNameServers(): Promise<boolean>;
+  /**
+   * Whether a host that routes through the engine's host reaches the ports that are published on 127.0.0.1, as with
+   * Docker before release 28.
+   */
+  exposesLoopbackPorts(): Promise<boolean>;
   /** Returns the domain below which the engine resolves the names of containers, or null if it has none. */
   findContainerDomain(): Promise<string | null>;
   /** Returns the engine's time in milliseconds since 1970. All of its timestamps use this clock. */

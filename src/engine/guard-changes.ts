@@ -6,6 +6,7 @@ const READING_CALLS: ReadonlySet<PropertyKey> = new Set<keyof Engine | keyof Swa
   'close',
   'createsDependenciesFirst',
   'events',
+  'exposesLoopbackPorts',
   'findChangeTime',
   'findContainer',
   'findContainerDomain',

@@ -126,6 +126,8 @@ export class FakeEngine implements port.Engine {
 
   /** Whether to behave like podman: a network must exist before its containers, and network names are unique. */
   isLikePodman = false;
+  /** Whether other hosts could reach the ports that are published on 127.0.0.1. */
+  isBeforeDocker28 = false;
 
   readonly #containers = new Map<string, FakeContainer>();
   readonly #images = new Map<string, port.ImageSummary & FakeImage>();
@@ -214,6 +216,10 @@ export class FakeEngine implements port.Engine {
 
   keepsLoopbackNameServers(): Promise<boolean> {
     return Promise.resolve(true);
+  }
+
+  exposesLoopbackPorts(): Promise<boolean> {
+    return Promise.resolve(this.isBeforeDocker28);
   }
 
   findContainerDomain(): Promise<string | null> {

@@ -4,6 +4,7 @@
  */
 import type { ContainerSummary, Engine, VolumeMount } from '../../engine/index.js';
 import { configureMember, isConfigured, pinClientPort, writeMemberFiles } from '../member/configure.js';
+import { canConfine, CONFINING_SYSCTLS } from '../member/confinement.js';
 import { memberContainerSpec } from '../member/container-spec.js';
 import { canSetDnsOptions } from './dns-options.js';
 import { emptiedValueFile, nextKeysFile, privateValueFiles, recordFile } from '../member/files.js';
@@ -47,6 +48,15 @@ const readPrivateValues = (
   containers: readonly string[],
 ): Promise<PrivateValues> => collectPrivateValues(record, (id) => readPrivateFile(engine, containers, id));
 
+/** The results by engine, so that a command checks once for all members. */
+const exposureByEngine = new WeakMap<Engine, Promise<boolean>>();
+
+function exposesLoopbackPorts(engine: Engine): Promise<boolean> {
+  const result = exposureByEngine.get(engine) ?? engine.exposesLoopbackPorts();
+  exposureByEngine.set(engine, result);
+  return result;
+}
+
 export const createOneEnginePlacement = (engine: Engine): Placement => ({
   updatesImageConf: true,
   settings: (explicitSettings) => explicitSettings,
@@ -60,9 +70,16 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
     choosePortsAfterChange(engine, observed, record, explicitSettings, refused),
 
   prerequisites: async () => ((await engine.createsDependenciesFirst()) ? ['network', 'volumes'] : []),
-  async spec(member, { members, record, network }) {
-    const spec = memberContainerSpec(member, members, record, network);
-    return (await canSetDnsOptions(engine, record)) ? spec : { ...spec, dnsOptions: [] };
+  async spec(member, { members, record, network, observed }) {
+    const [hasDnsOptions, isConfined] = await Promise.all([
+      canSetDnsOptions(engine, record),
+      canConfine(record.settings, observed.externalNetwork) && exposesLoopbackPorts(engine),
+    ]);
+    return {
+      ...memberContainerSpec(member, members, record, network),
+      ...(!hasDnsOptions && { dnsOptions: [] }),
+      ...(isConfined && { sysctls: CONFINING_SYSCTLS }),
+    };
   },
   explainPortConflict: (bind, port, details) => explainPortTaken(engine, bind, port, details),
 

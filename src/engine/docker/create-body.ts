@@ -35,6 +35,7 @@ export function toCreateBody(spec: ContainerSpec): Record<string, unknown> {
       },
       NetworkMode: spec.network,
       DnsOptions: spec.dnsOptions,
+      Sysctls: spec.sysctls,
       PortBindings: toPortMap(ports),
     }),
     // Podman rejects these settings for a container that has no network of its own.

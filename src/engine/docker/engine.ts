@@ -5,6 +5,7 @@ import { toEngineEvent, type EventMessage } from './events.js';
 import { imageCalls, type FindCredentials } from './images.js';
 import { containerIoCalls } from './container-io-calls.js';
 import type { DockerLink } from './link.js';
+import { exposesLoopbackPorts } from './loopback-ports.js';
 import { networkCalls } from './networks.js';
 import { PODMAN_DOMAIN, stableEngineId } from './podman.js';
 import { compareVersions } from '../../runtime/text/versions.js';
@@ -56,6 +57,8 @@ export const createDockerEngine = (link: DockerLink, findCredentials: FindCreden
       const { Version } = await docker.version();
       return compareVersions(Version, '23.0.2') >= 0;
     }),
+
+  exposesLoopbackPorts: () => link.attempt('get its version', exposesLoopbackPorts),
 
   findContainerDomain: () =>
     link.attempt('get its version', async (docker) => (docker.isPodman ? PODMAN_DOMAIN : null)),
