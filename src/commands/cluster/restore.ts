@@ -194,7 +194,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
         timeoutMs: flags.timeout,
         keepOnFailure: flags['keep-on-failure'],
       },
-      { ...(await this.upContext()), showPlan: (steps) => this.output.print(steps) },
+      await this.upContext(),
     );
     const target = name ?? ('cluster' in from ? from.cluster : result.backup.cluster);
     this.#showResult(target, result);

@@ -109,7 +109,8 @@ async function executeRestore(
 ): Promise<RestoreResult> {
   const { name, dryRun, yes } = request;
   const { backup } = plan;
-  const { warnings, rejections } = await reviewApplications(request, plan, target, context);
+  const { warnings, ...review } = await reviewApplications(request, plan, target, context);
+  const rejections = plan.rejection ? [plan.rejection, ...review.rejections] : review.rejections;
   for (const warning of warnings) context.observer.warn(warning);
   // The command of `cluster run` knows its ensemble only from the variables, and may load any data into it.
   const isAtRisk = target.exists && request.replace && !target.isTemporary;
@@ -120,24 +121,20 @@ async function executeRestore(
   const change: ChangePlan<RestoreResult> = {
     steps,
     warnings,
-    rejections,
+    rejections: rejections.map((error) => error.with({ details: { ...error.details, plan: steps } })),
     questions: plan.members.questions,
     async preview() {
       // Members that an interrupted restore has left stopped cannot be checked, and only a real run starts them.
       if (target.exists && !target.earlier?.stopped && !earlier?.isFilled)
         await checkCurrentDataBackup(name, saveOptions(request, target), context);
       if (!target.exists && !target.earlier?.saved) context.observer.warn(TOKENS_CAN_GO_BACK);
-      if (plan.rejection) {
-        request.showPlan?.(steps);
-        throw plan.rejection.with({ details: { ...plan.rejection.details, plan: steps } });
-      }
       return { cluster: null, changed: true, plan: steps, outages: [], tookMs: 0, backup, saved: null, dryRun };
     },
     apply: () => applyRestore(request, plan, target, context),
   };
   const allowCancelling = hasAsked ? undefined : context.allowCancelling;
   // Otherwise the caller shows the plan, which is part of the result.
-  const show = rejections.length > 0 ? context.showPlan : undefined;
+  const show = rejections.length > 0 ? request.showPlan : undefined;
   return executeChange(change, { dryRun, yes, confirm: context.confirm, allowCancelling, show });
 }
 

@@ -44,7 +44,7 @@ describe('a restore that replaces data', () => {
     const world = await createWorldWith(SOLR_ZNODES, ['/live_nodes/10.0.0.1:8983_solr']);
     const members = await world.engine.listContainers({});
     const showPlan = vi.fn();
-    const failure = await failureOf(restore(world, OTHER, { dryRun, yes: true }, { showPlan }));
+    const failure = await failureOf(restore(world, OTHER, { dryRun, yes: true, showPlan }));
     expect(failure).toMatchObject({ code: 'refused', details: { override: '--force' } });
     expect(failure.message).toContain('collection "shop"');
     expect(showPlan).toHaveBeenCalledTimes(dryRun ? 1 : 0);
