@@ -61,7 +61,7 @@ function listDeletesOfZkCli(path: string): Promise<HistoryDocument[]> {
 async function expectExactPlan(path: string, deletes: readonly HistoryDocument[]): Promise<string[]> {
   const zxid = deletes[0]?.zxid ?? expect.unreachable();
   const { stderr } = await runZkd('znode', 'restore', path, '--deleted');
-  expect(new RegExp(`Session ${deletes[0]?.session}[^]*?--before (\\w+)`).exec(stderr)?.[1], stderr).toBe(zxid);
+  expect(new RegExp(`Session ${deletes[0]?.session}[^]*?--before (\\w+)`, 'i').exec(stderr)?.[1], stderr).toBe(zxid);
   const undo = ['znode', 'restore', path, '--deleted', '--before', zxid];
   const { stdout } = await runZkd(...undo, '--dry-run');
   const planned = Array.from(stdout.matchAll(/^\+ (\S+)/gm), ([, one]) => one);

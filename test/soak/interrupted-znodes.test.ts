@@ -21,7 +21,8 @@ import { resultOf, startZkd, zkd, type ZkdOptions } from '../support/zkd.js';
 import { openServerProxy } from '../integration/zookeeper/proxy.js';
 
 const ALICE = 'digest:alice:secret';
-const FOLDERS = 8;
+/** The tree has more znodes than an import has in flight, so that a frozen one has not sent them all. */
+const FOLDERS = 50;
 const IN_EACH = 200;
 
 /**

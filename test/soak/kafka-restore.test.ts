@@ -149,7 +149,7 @@ it("the restore of a topic's removed settings keeps its messages", async () => {
   await kafka.client.create('orders', [[1]]);
   await page.backUp();
   await kafka.client.send();
-  await succeed(['znode', 'rm', '/config/topics/orders', '--yes', '--cluster', name]);
+  await succeed(['znode', 'rm', '/config/topics/orders', '--force', '--cluster', name]);
   await page.follow('Restore one tree');
   await kafka.expectLedgerAfterRestart();
 });

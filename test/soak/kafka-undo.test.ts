@@ -66,7 +66,7 @@ it('a large topic that was deleted under running brokers works after the undo', 
     await kafka.client.waitUntilInSync();
   }
   expect(await operator.readHistory('/running')).not.toMatch(/--until|controller_epoch --changed/);
-  await operator.run('zkd znode rm /running/brokers/topics/orders --recursive --yes');
+  await operator.run('zkd znode rm /running/brokers/topics/orders --recursive --yes --force');
   await kafka.client.send();
 
   const output = await operator.undo('/running/brokers', DELETION);
@@ -79,7 +79,7 @@ it('a large topic that was deleted under running brokers works after the undo', 
 it('a deleted topic works after the undo if the brokers have restarted meanwhile', async () => {
   const kafka = await startWithTopic('/restarted', 2);
   await kafka.expectLedgerAfterRestart();
-  await operator.run('zkd znode rm /restarted/brokers/topics/orders --recursive --yes');
+  await operator.run('zkd znode rm /restarted/brokers/topics/orders --recursive --yes --force');
   await kafka.stop();
   await kafka.start();
 
@@ -92,8 +92,8 @@ it('a deleted topic works after the undo if the brokers have restarted meanwhile
 
 it('a topic whose settings were deleted separately keeps its messages', async () => {
   const kafka = await startWithTopic('/separate', 1);
-  await operator.run('zkd znode rm /separate/config/topics/orders');
-  await operator.run('zkd znode rm /separate/brokers/topics/orders --recursive --yes');
+  await operator.run('zkd znode rm /separate/config/topics/orders --force');
+  await operator.run('zkd znode rm /separate/brokers/topics/orders --recursive --yes --force');
 
   const [undoTopic] = listRestores(await operator.run('zkd znode restore /separate/brokers --deleted --dry-run'));
   const first = await operator.run(`${undoTopic} --yes`);
@@ -106,7 +106,7 @@ it('a topic whose settings were deleted separately keeps its messages', async ()
 
 it('a deleted topic that a producer has created again keeps its settings and its messages', async () => {
   const kafka = await startWithTopic('/recreated', 1);
-  await operator.run('zkd znode rm /recreated/brokers/topics/orders --recursive --yes');
+  await operator.run('zkd znode rm /recreated/brokers/topics/orders --recursive --yes --force');
   await kafka.stop();
   await kafka.configure([`zookeeper.connect=${cluster.connect}/recreated`, 'auto.create.topics.enable=true']);
   await kafka.start();
@@ -195,7 +195,7 @@ it('Kafka works after the undo of a recursive change of ACLs', async () => {
 
 it('Kafka works after the undo of a deletion that has included the registrations of the brokers', async () => {
   const kafka = await startWithTopic('/all', 2);
-  await operator.run('zkd znode rm /all/brokers --recursive --yes');
+  await operator.run('zkd znode rm /all/brokers --recursive --yes --force');
 
   const output = await operator.undo('/all/brokers', DELETION);
   await operator.followUp(output);

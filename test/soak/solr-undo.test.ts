@@ -114,7 +114,7 @@ it('Solr works after the undo of a recursive change of ACLs', async () => {
 
 it('the plan for a collection that was deleted under a running node says that its documents are gone', async () => {
   const { cloud } = await startWithCollection('/gone', 1);
-  await operator.run('zkd znode rm /gone/collections/shop --recursive --yes');
+  await operator.run('zkd znode rm /gone/collections/shop --recursive --yes --force');
   const listCores = () => operator.run(`ls ${cloud.runningNode.home}`);
   await expect.poll(listCores, SOLR_POLL).not.toContain('shop');
   const plan = await operator.undo('/gone/collections', DELETION, '--dry-run');
