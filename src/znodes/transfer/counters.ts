@@ -76,8 +76,13 @@ interface CounterOptions {
 
 /** Maximum number of listed parents for each outcome. */
 const MAX_LISTED_PARENTS = 1000;
-/** How often one transaction may repeat the steps that raise a counter or a version. */
-const MAX_REPEATS_PER_TRANSACTION = 1000;
+/**
+ * How often one transaction may repeat the steps that raise a counter or a version. A server keeps its last 500
+ * transactions in memory, and with 1,000 repeats in each, they exhaust a heap of 256 MB.
+ */
+const MAX_REPEATS_PER_TRANSACTION = 50;
+/** The number of transactions that are sent together, before the counter is read again. */
+const TRANSACTIONS_PER_ROUND = 20;
 /** A request size that every server accepts. */
 const SMALL_REQUEST_BYTES = 1024;
 /** The ACL of the temporary child. It is unreadable, so that servers from 3.9.2 on hide it from recursive watches. */
@@ -103,8 +108,8 @@ export function incrementSteps(parent: string): readonly TransactionStep[] {
 export class Counters {
   readonly #session: ZooKeeperSession;
   readonly #options: CounterOptions;
-  /** Large transactions delay all other clients, so they are sent one at a time. */
-  readonly #largeTransactions = new WorkPool(1);
+  /** Large rounds delay all other clients, so they are sent one at a time. */
+  readonly #largeRounds = new WorkPool(1);
   readonly #counts = zeroByOutcome();
   readonly #logBytes = zeroByOutcome();
   readonly #listed: LowCounter[] = [];
@@ -185,9 +190,9 @@ export class Counters {
     let isUndisturbed = true;
     let lostReplies = 0;
     for (let current = found; current < expected;) {
-      const count = Math.min(maxPairs, expected - current);
+      const count = Math.min(maxPairs * TRANSACTIONS_PER_ROUND, expected - current);
       try {
-        await this.#transact(Array.from({ length: count }, () => pair).flat());
+        await this.#sendRound(pair, count, maxPairs);
       } catch (error) {
         lostReplies += 1;
         if (!mayBeDone(error) || !hasReason(error, 'connection-lost') || lostReplies > MAX_LOST_REPLIES) throw error;
@@ -207,12 +212,19 @@ export class Counters {
     return stat ? readNextSequence(this.#session, path, stat) : undefined;
   }
 
-  #transact(steps: readonly TransactionStep[]): Promise<void> {
-    const send = (): Promise<void> => {
+  /** Sends `count` increments. It waits for all transactions even if one fails, so that the counter then stands still. */
+  #sendRound(pair: readonly TransactionStep[], count: number, maxPairs: number): Promise<void> {
+    const send = async (): Promise<void> => {
       this.#options.signal?.throwIfAborted();
-      return this.#session.transact(steps);
+      const replies: Promise<void>[] = [];
+      for (let left = count; left > 0; left -= maxPairs) {
+        const steps = Array.from({ length: Math.min(left, maxPairs) }, () => pair).flat();
+        replies.push(this.#session.transact(steps));
+      }
+      await Promise.allSettled(replies);
+      await Promise.all(replies);
     };
-    return steps.length <= 2 * MAX_BATCH_NODES ? send() : this.#largeTransactions.run(send);
+    return count <= MAX_BATCH_NODES ? send() : this.#largeRounds.run(send);
   }
 }
 
