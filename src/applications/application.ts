@@ -15,6 +15,8 @@ export interface Application<Recipe extends string = string> {
   readonly liveProcess: RegExp;
   /** Where those znodes are: each child of `parent` is one, or has one at the relative path `below`. */
   readonly processes: { readonly parent: string; readonly below?: string };
+  /** A sentence on how to make a change while the application runs. */
+  readonly liveAlternative?: string;
   readonly vitalZnodes: readonly VitalZnode[];
   /** What happens if vital znodes are removed, and what to do instead or first. Both are sentences. */
   readonly removal: { readonly loss: string; readonly advice: string };

@@ -17,6 +17,8 @@ export interface Installation {
 /** A running process of an installation. `path` is that of its ephemeral znode. */
 export interface LiveProcess extends Installation {
   readonly path: string;
+  /** Whether `path` is instead the list of all processes, which may not be read. */
+  readonly isUnverified?: boolean;
 }
 
 export interface VitalZnodeMatch extends Installation, Omit<VitalZnode, 'subject'> {

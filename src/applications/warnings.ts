@@ -49,10 +49,15 @@ export const describeUnknownSetback = (application: Application): Advice =>
   );
 
 /** Returns the rejection of a change whose danger is described by `text`. */
-export function runningApplicationError(text: string, { application: { name }, path }: LiveProcess): ZkdError {
-  return new ZkdError('refused', `${name} is running, as "${path}" shows. ${text}`, {
+export function runningApplicationError(text: string, { application, path, isUnverified }: LiveProcess): ZkdError {
+  const { name, liveAlternative } = application;
+  const evidence = isUnverified
+    ? `${name} may be running: you may not read "${path}"`
+    : `${name} is running, as "${path}" shows`;
+  return new ZkdError('refused', `${evidence}. ${text}`, {
     details: { application: name, liveProcess: path, override: '--force' },
     suggestions: [
+      ...(liveAlternative === undefined ? [] : [liveAlternative]),
       `If you have stopped ${name}, wait until its sessions have expired`,
       `--force, if ${name} may delete that data`,
     ],

@@ -102,6 +102,7 @@ function filterSession(
       const { node, watch } = await session.watchNode(path, options);
       return { node: node && (await filterData(path, node)), watch };
     },
+    openWithoutChroot: async () => filterSession(await session.openWithoutChroot(), { showsSecrets }, replaceSecret),
     async getAcl(path) {
       const { acl, stat } = await session.getAcl(path);
       return { acl: hideHashes(acl), stat };

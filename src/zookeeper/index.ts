@@ -146,3 +146,4 @@ export {
   type ListedServer,
 } from './server-line.js';
 export { listChildNames, unlessMissing } from './unless-missing.js';
+export { withoutChroot } from './without-chroot.js';

@@ -35,6 +35,7 @@ export type FakeMethod = Exclude<
   | 'connectedAt'
   | 'state'
   | 'chroot'
+  | 'openWithoutChroot'
   | 'close'
   | 'cancelWrites'
   | 'leaveServer'
@@ -259,6 +260,7 @@ class FakeSession implements port.ZooKeeperSession {
   state: port.SessionState = 'connected';
   readonly isReadOnly = false;
   readonly isKeeper = false;
+  readonly openWithoutChroot: () => Promise<port.ZooKeeperSession>;
   readonly #server: FakeZooKeeper;
   #caller: Caller;
   readonly #chroot: string;
@@ -278,16 +280,11 @@ class FakeSession implements port.ZooKeeperSession {
   constructor(
     server: FakeZooKeeper,
     { id, address }: { readonly id: string; readonly address: string },
-    {
-      servers,
-      chroot = '',
-      sessionTimeoutMs = 10_000,
-      timeoutMs = 10_000,
-      auth = [],
-      isSuperUser = false,
-      superviseRelease,
-    }: port.SessionOptions,
+    options: port.SessionOptions,
   ) {
+    const { servers, chroot = '', sessionTimeoutMs = 10_000, timeoutMs = 10_000 } = options;
+    const { auth = [], isSuperUser = false, superviseRelease } = options;
+    this.openWithoutChroot = () => openFakeSession(server, { ...options, chroot: '/' });
     this.id = id;
     this.#connectionInfo = { address, serverPort: servers[0]?.port ?? 0, establishedAtMs: Date.now() };
     this.timeoutMs = sessionTimeoutMs;

@@ -59,8 +59,8 @@ The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks
     rejectTrailingSlash(...this.invocation.rawArguments);
     const request = { from, to, parents: flags.parents, ...counterOptions(flags) };
     return this.sessions
-      .run(async (session, signal, connection) => {
-        const plan = await planMove(session, connection, { ...request, signal });
+      .run(async (session, signal) => {
+        const plan = await planMove(session, { ...request, signal });
         const { preview } = plan;
         const atomicity = describeAtomicity(preview);
         if (this.isDryRun || !preview.atomic) this.output.printInfo(MOVE_LIMITS);

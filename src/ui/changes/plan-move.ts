@@ -8,8 +8,8 @@ import { linesOf } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
 
 export async function planTreeMove(from: string, to: string, context: PlanContext): Promise<Plan> {
-  const { session, connection, signal, warn, onProgress } = context;
-  const plan = await planMove(session, connection, { from, to, parents: true, signal });
+  const { session, signal, warn, onProgress } = context;
+  const plan = await planMove(session, { from, to, parents: true, signal });
   const { preview, findRisks } = plan;
   const command = cmd`zkd znode mv ${from} ${to} ${preview.parents.length > 0 ? ['--parents'] : []}`;
   const steps = describeMoveSteps(preview);

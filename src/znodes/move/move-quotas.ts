@@ -13,7 +13,6 @@ import {
   readQuota,
   withQuotaStore,
   type QuotaStore,
-  type SessionOpener,
 } from '../quota/quota-store.js';
 import { readStat } from '../tree/removal-guard.js';
 import { listPathsToRoot } from '../tree/secrecy.js';
@@ -29,23 +28,19 @@ export interface QuotaMove {
 }
 
 /** Rejects with `refused` if the tree has a quota that cannot be moved. */
-export async function planQuotaMove(
-  session: ZooKeeperSession,
-  connection: SessionOpener,
-  move: MovePaths,
-): Promise<QuotaMove> {
+export async function planQuotaMove(session: ZooKeeperSession, move: MovePaths): Promise<QuotaMove> {
   const plan = async (store: QuotaStore): Promise<string[]> => {
     const paths = await findQuotasWithin(store, move.from);
     for (const path of paths) await checkMovable(store, path, newPathOf(move, path));
     return paths;
   };
   const isDenied = (error: unknown): boolean => hasReason(error, 'no-auth');
-  const paths = await withQuotaStore(session, connection, plan).catch(
+  const paths = await withQuotaStore(session, plan).catch(
     ignoreError('Most trees have no quota, so the move only warns', { only: isDenied, fallback: null }),
   );
   const apply = async (): Promise<void> => {
     if (!paths?.length) return;
-    await withQuotaStore(session, connection, async (store) => {
+    await withQuotaStore(session, async (store) => {
       for (const path of paths) await moveQuota(store, path, newPathOf(move, path));
     }).catch((error: unknown) => Promise.reject(leftBehindError(move, error)));
   };

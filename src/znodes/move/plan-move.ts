@@ -14,7 +14,6 @@ import {
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
 import { parentMissingError } from '../create.js';
-import type { SessionOpener } from '../quota/quota-store.js';
 import { DEFAULT_COUNTER_LIMIT, type CounterScope } from '../transfer/counters.js';
 import { resumeImporterIdentity } from '../transfer/importer-key.js';
 import { inheritAcl } from '../transfer/inherit-acl.js';
@@ -86,11 +85,7 @@ const REMOVED_SOURCE: MoveSource = {
 };
 
 /** Plans a move. Rejects if it could not be completed, as far as that can be known in advance. */
-export async function planMove(
-  session: ZooKeeperSession,
-  connection: SessionOpener,
-  request: MoveRequest,
-): Promise<MovePlan> {
+export async function planMove(session: ZooKeeperSession, request: MoveRequest): Promise<MovePlan> {
   const { from, to, counters = 'created', counterLimit = DEFAULT_COUNTER_LIMIT, signal } = request;
   checkMovable(request, session);
   await session.sync('/');
@@ -138,7 +133,7 @@ export async function planMove(
   const keepsTarget = reason === 'copy' && counters !== 'all';
   const unraised = (keepsTarget ? source.usedCounters : reset).map(({ path }) => path);
   const resetCounters = hasTarget ? await findLowerCounters(session, request, unraised) : unraised;
-  const { paths: quotas, apply: moveQuotas } = await planQuotaMove(session, connection, request);
+  const { paths: quotas, apply: moveQuotas } = await planQuotaMove(session, request);
   const preview = { from, to, nodes: revisions.size, bytes, atomic, reason, parents, resetCounters, quotas };
   const countersAtRisk = counters === 'none' ? [] : resetCounters;
   const findRisks = async (): Promise<Risk[]> => {

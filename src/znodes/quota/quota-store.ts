@@ -8,7 +8,7 @@ import {
   nodeName,
   parentPath,
   unlessMissing,
-  type SessionOptions,
+  withoutChroot,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
 import { accessDeniedError } from '../tree/failures.js';
@@ -44,24 +44,9 @@ export interface Quota {
   readonly usage: QuotaUsage | null;
 }
 
-export interface SessionOpener {
-  open(options: Partial<SessionOptions>): Promise<ZooKeeperSession>;
-}
-
 /** Calls `work` with access to the quotas. If `session` has a chroot, that takes a second session. */
-export async function withQuotaStore<T>(
-  session: ZooKeeperSession,
-  connection: SessionOpener,
-  work: (store: QuotaStore) => Promise<T>,
-): Promise<T> {
-  const { chroot } = session;
-  if (chroot === null) return work({ session, chroot: '/' });
-  const rootSession = await connection.open({ chroot: '/' });
-  try {
-    return await work({ session: rootSession, chroot });
-  } finally {
-    await rootSession.close();
-  }
+export function withQuotaStore<T>(session: ZooKeeperSession, work: (store: QuotaStore) => Promise<T>): Promise<T> {
+  return withoutChroot(session, (rootSession) => work({ session: rootSession, chroot: session.chroot ?? '/' }));
 }
 
 export const quotaFolderOf = (serverPath: string): string => joinPath(QUOTA_ROOT, serverPath);

@@ -6,8 +6,9 @@ import {
   type Installation,
   type LiveProcess,
 } from '../../applications/index.js';
+import { hasReason } from '../../errors.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
-import { unlessMissing, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { unlessMissing, withoutChroot, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { CONCURRENCY } from './pace.js';
 import { readStat } from './removal-guard.js';
 import type { Risk } from './risk.js';
@@ -44,46 +45,57 @@ export class ApplicationCheck {
 
   /** Returns whether a noted znode or an anchor shows that an installation exists. */
   async confirm(installation: Installation): Promise<boolean> {
-    for (const anchor of installation.application.anchors) {
-      if (this.#list.hasSeen(installation)) return true;
-      const path = `${installation.root}${anchor}`;
-      if (await this.#mayExist(path)) this.#list.see(path);
-    }
+    if (this.#list.hasSeen(installation)) return true;
+    await this.#inspect([installation], (session) => this.#readAnchors(session, installation));
     return this.#list.hasSeen(installation);
   }
 
-  async #findDangers(): Promise<Danger[]> {
-    const anchors = this.#list.unconfirmed.flatMap(({ application, root }) =>
-      application.anchors.map((anchor) => `${root}${anchor}`),
-    );
-    await forEachConcurrently(anchors, CONCURRENCY, async (anchor) => {
-      if (await this.#mayExist(anchor)) this.#list.see(anchor);
+  #findDangers(): Promise<Danger[]> {
+    const { confirmed, unconfirmed } = this.#list;
+    return this.#inspect([...confirmed, ...unconfirmed], async (session) => {
+      await forEachConcurrently(unconfirmed, CONCURRENCY, (installation) => this.#readAnchors(session, installation));
+      const processes: LiveProcess[] = [];
+      await forEachConcurrently(this.#list.confirmed, CONCURRENCY, async (installation) => {
+        processes.push(...(await findProcess(session, installation)));
+      });
+      return this.#list.listDangers(processes);
     });
-    const processes: LiveProcess[] = [];
-    await forEachConcurrently(this.#list.confirmed, CONCURRENCY, async (installation) => {
-      processes.push(...(await this.#findProcess(installation)));
-    });
-    return this.#list.listDangers(processes);
   }
 
-  /** Returns one running process, or none. A persistent znode of that name is only a copy. */
-  async #findProcess({ application, root }: Installation): Promise<LiveProcess[]> {
-    const { parent, below = '' } = application.processes;
-    if (!isWithin(this.#chroot, `${root}${parent}`)) return [];
-    const listing = this.session.children(relativePath(this.#chroot, `${root}${parent}`));
-    for (const name of (await unlessMissing(listing, 'no-auth'))?.children.toSorted() ?? []) {
-      const path = `${root}${parent}/${name}${below}`;
-      const stat = await readStat(this.session, relativePath(this.#chroot, path));
+  /** Calls `work` with a session that sees these installations, whose roots may be above the chroot. */
+  #inspect<T>(installations: readonly Installation[], work: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
+    const seesAll = installations.every(({ root }) => isWithin(this.#chroot, root || '/'));
+    return seesAll ? work(this.session) : withoutChroot(this.session, work);
+  }
+
+  async #readAnchors(session: ZooKeeperSession, { application, root }: Installation): Promise<void> {
+    for (const anchor of application.anchors) {
+      const path = `${root}${anchor}`;
+      if ((await readStat(session, pathIn(session, path))) === null) continue;
+      this.#list.see(path);
+      return;
+    }
+  }
+}
+
+const pathIn = (session: ZooKeeperSession, fullPath: string): string => relativePath(session.chroot ?? '/', fullPath);
+
+/** Returns one running process, or none. A persistent znode of that name is only a copy. */
+async function findProcess(session: ZooKeeperSession, installation: Installation): Promise<LiveProcess[]> {
+  const { parent, below = '' } = installation.application.processes;
+  const parentPath = `${installation.root}${parent}`;
+  try {
+    const listing = await unlessMissing(session.children(pathIn(session, parentPath)));
+    for (const name of listing?.children.toSorted() ?? []) {
+      const path = `${parentPath}/${name}${below}`;
+      const stat = await readStat(session, pathIn(session, path));
       const processes = stat === 'denied' || stat?.kind === 'ephemeral' ? findLiveProcesses([path]) : [];
       if (processes.length > 0) return processes;
     }
     return [];
-  }
-
-  /** A session cannot see what is outside its chroot. */
-  async #mayExist(fullPath: string): Promise<boolean> {
-    if (!isWithin(this.#chroot, fullPath)) return true;
-    return (await readStat(this.session, relativePath(this.#chroot, fullPath))) !== null;
+  } catch (error) {
+    if (!hasReason(error, 'no-auth')) throw error;
+    return [{ ...installation, path: parentPath, isUnverified: true }];
   }
 }
 

@@ -52,6 +52,7 @@ export async function openSessionWith(kind: ClientKind, options: SessionOptions)
     hasCredentials: auth.length > 0 || options.tls?.cert !== undefined,
     isSuperUser: options.isSuperUser ?? false,
     superviseRelease: options.superviseRelease,
+    openWithoutChroot: async () => openSessionWith(kind, { ...(await refreshOptions(options)), chroot: '/' }),
     limit: new RequestLimit((size) => probeRequestSize(options, size)),
   });
 }

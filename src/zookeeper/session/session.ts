@@ -34,6 +34,7 @@ const DRAIN_TIMEOUT_MS = 2000;
 
 export interface SessionSettings extends WriteOptions, Pick<SessionOptions, 'superviseRelease'> {
   readonly timeoutMs: number;
+  readonly openWithoutChroot: ZooKeeperSession['openWithoutChroot'];
 }
 
 type Version = { readonly version?: number };
@@ -45,6 +46,7 @@ interface ReplySize<Response> extends ReadOptions {
 export class Session implements ZooKeeperSession {
   readonly id: string;
   readonly chroot: string | null;
+  readonly openWithoutChroot: ZooKeeperSession['openWithoutChroot'];
   readonly #connection: SessionConnection;
   readonly #requests: SessionRequests;
   readonly #reads: Reads;
@@ -61,6 +63,7 @@ export class Session implements ZooKeeperSession {
   constructor(connection: SessionConnection, options: SessionSettings) {
     this.#connection = connection;
     this.chroot = options.chroot;
+    this.openWithoutChroot = options.openWithoutChroot;
     this.#limit = options.limit;
     this.#superviseRelease = options.superviseRelease;
     this.#requests = new SessionRequests(connection, options.timeoutMs);

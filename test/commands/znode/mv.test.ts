@@ -98,7 +98,7 @@ describe('a move that is too large for one transaction', () => {
       const session = await openFakeSession(world.znodes);
       const { signal } = new AbortController();
       const request = { from: '/old', to: '/new', parents: false, signal };
-      const plan = await planMove(session, { open: () => Promise.resolve(session) }, request);
+      const plan = await planMove(session, request);
       await applyMove(session, plan, { signal });
     };
     await move();

@@ -140,6 +140,13 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       expect((await session.getAcl(`${root}/c`)).acl).toEqual(acl);
     });
 
+    it('opens a second session that sees what is outside its chroot', async () => {
+      await fresh();
+      const whole = await (await open({ chroot: root })).openWithoutChroot();
+      const stat = await whole.exists(root).finally(() => whole.close());
+      expect([whole.chroot, stat]).toEqual([null, await session.exists(root)]);
+    });
+
     it('returns null from exists for a missing node, and fails to read it', async () => {
       await fresh();
       const path = `${root}/none`;

@@ -122,6 +122,7 @@ function scripted(timeoutMs = 1000): Scripted {
   const protocol = new ProtocolSession({ servers: [] });
   const connection = new SessionConnection(new NpmClient(client, at(0), protocol), reopen);
   const session = new Session(connection, {
+    openWithoutChroot: () => expect.unreachable(),
     timeoutMs,
     chroot: null,
     hasCredentials: false,

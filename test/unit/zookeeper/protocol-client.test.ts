@@ -124,6 +124,7 @@ describe('a client', () => {
     second.client.receive(header(1, -115));
     const limit = new RequestLimit(async () => true);
     const session = new Session(connection, {
+      openWithoutChroot: () => expect.unreachable(),
       timeoutMs: 1000,
       chroot: null,
       hasCredentials: true,

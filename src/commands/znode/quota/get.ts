@@ -25,8 +25,8 @@ export default class ZnodeQuotaGet extends SessionCommand<QuotaGetResult> {
 
   async run(): Promise<QuotaGetResult> {
     const { args, flags } = await this.parse(ZnodeQuotaGet);
-    const quotas = await this.sessions.run((session, _, connection) =>
-      withQuotaStore(session, connection, (store) => listQuotas(store, args.path ?? '/')),
+    const quotas = await this.sessions.run((session) =>
+      withQuotaStore(session, (store) => listQuotas(store, args.path ?? '/')),
     );
     if (quotas.length === 0 && args.path !== undefined) throw noQuotaError(args.path);
     await this.output.printList(quotas, { quotas }, quotaList, flags.output);

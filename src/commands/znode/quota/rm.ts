@@ -48,7 +48,7 @@ export default class ZnodeQuotaRm extends SessionCommand<QuotaCommandResult> {
     const names = LIMIT_NAMES.filter((name) => isSelected[name]);
     const { path } = args;
     return this.sessions.run((session, _, connection) =>
-      withQuotaStore(session, connection, async (store) => {
+      withQuotaStore(session, async (store) => {
         const plan = (): Promise<QuotaChange> => planQuotaRemoval(store, path, names);
         const change = await this.allowMissingIn({ session, connection }, { reason: 'no-quota' }, plan);
         if (change) return changeQuota(path, change, this.changeOptions, this.output);

@@ -76,8 +76,8 @@ Quotas have no effect unless the servers run with enforceQuota=true. It is off b
       throw new ZkdError('usage', 'A quota requires a limit: use --count, --bytes, --hard-count or --hard-bytes');
     const ensemble = await this.#findEnsemble();
     const isHard = hardCount !== undefined || hardBytes !== undefined;
-    const result = await this.sessions.run((session, _, connection) =>
-      withQuotaStore(session, connection, async (store) => {
+    const result = await this.sessions.run((session) =>
+      withQuotaStore(session, async (store) => {
         const change = await planQuotaUpdate(store, args.path, changes);
         if (isHard && ensemble?.isEnforcing === false) {
           if (this.isDryRun) this.output.summarize(describeLimits(args.path, change.limits, true));

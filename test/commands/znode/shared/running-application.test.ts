@@ -1,6 +1,6 @@
 /** The `znode` commands refuse to take metadata away from an application that is running. */
 import { describe, expect, it } from 'vitest';
-import { formatHex } from '../../../../src/zookeeper/index.js';
+import { formatHex, parseAcl } from '../../../../src/zookeeper/index.js';
 import {
   below,
   CLICKHOUSE_ZNODES,
@@ -112,10 +112,22 @@ it('the log of a table with an active ClickHouse replica is not removed', async 
   expect(await run(tree, 'rm /events/log -r --dry-run')).toMatchObject({ exitCode: 12 });
 });
 
-it('a running Kafka is recognized from its chroot', async () => {
-  const tree = await treeWith(below('/kafka', KAFKA_ZNODES), '/kafka/brokers/ids/1');
-  const env = { ZKD_CONNECT: `${CONNECT}/kafka` };
-  expect(await run(tree, 'rm /brokers/topics/orders -r --yes', { env })).toMatchObject({ exitCode: 12 });
+it.each([
+  ['/kafka', '/brokers/topics/orders', 12],
+  ['/kafka/brokers/topics', '/orders', 12],
+  ['/config', '/topics/news', 0],
+])('from the chroot %s, the removal of %s exits with %i', async (chroot, path, exitCode) => {
+  const znodes = { ...below('/kafka', KAFKA_ZNODES), '/config/topics/news': 'of another program' };
+  const tree = await treeWith(znodes, '/kafka/brokers/ids/1');
+  const env = { ZKD_CONNECT: CONNECT + chroot };
+  expect(await run(tree, `rm ${path} -r --yes`, { env })).toMatchObject({ exitCode });
+});
+
+it('a removal is refused if the list of processes may not be read', async () => {
+  const tree = await treeWith(SOLR_ZNODES);
+  await tree.setAcl('/live_nodes', parseAcl('world:anyone:cdwa'));
+  const { exitCode, stderr } = await run(tree, 'rm /collections/shop -r --yes');
+  expect([exitCode, stderr]).toEqual([12, expect.stringContaining('Solr may be running')]);
 });
 
 it.each([
