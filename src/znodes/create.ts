@@ -47,9 +47,14 @@ export async function chooseAcls(
   { path, acl, parents }: Pick<CreateRequest, 'path' | 'acl' | 'parents'>,
   options?: Omit<InheritanceOptions, 'fallback'>,
 ): Promise<Pick<CreateRequest, 'acl' | 'parentAcl'>> {
-  if (acl && !parents) return { acl };
-  const parentAcl = await inheritAcl(session, path, { ...options, fallback: acl });
-  return { acl: acl ?? parentAcl, parentAcl };
+  if (!acl) {
+    const inherited = await inheritAcl(session, path, options);
+    return { acl: inherited, parentAcl: inherited };
+  }
+  if (!parents) return { acl };
+  const allowsChildren = acl.some(({ permissions }) => permissions.includes('create'));
+  const fallback = allowsChildren ? acl : undefined;
+  return { acl, parentAcl: await inheritAcl(session, parentPath(path) ?? '/', { fallback, mayExist: true }) };
 }
 
 /** Returns the error for a missing parent. It has no cause, because the server's error names the child instead. */

@@ -43,7 +43,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     const result = await withCleanUp(async (defer) => {
       const scratch = new Scratch();
       defer(() => scratch.close());
-      const reading = showNodeProgress(await this.output.progress(), 'read and check the source');
+      const reading = showNodeProgress(await this.output.progress(), 'read the source');
       const plan = await makePlan({ ...settings, scratch, signal: this.interruption(), onRead: reading.onProgress });
       const review = await reviewPlan(plan, this.input);
       reading.done();

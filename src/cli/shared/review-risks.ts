@@ -19,11 +19,20 @@ export function rejectionOf(risk: Risk, overrides: Overrides): ZkdError | undefi
   if (risk.kind === 'exposure' && overrides['ignore-acl'] !== true) {
     return new ZkdError('refused', text, {
       details: { path: risk.path, override: '--ignore-acl' },
-      suggestions: ['--ignore-acl, if everyone may read that data'],
+      suggestions: listExposureRemedies(risk),
     });
   }
   const liveProcess = 'danger' in risk ? risk.danger.liveProcess : undefined;
   return liveProcess && overrides.force !== true ? runningApplicationError(text, liveProcess) : undefined;
+}
+
+function listExposureRemedies({ cause, isTreeWrite }: Extract<Risk, { kind: 'exposure' }>): string[] {
+  if (!isTreeWrite) return ['--ignore-acl, if everyone may read that data'];
+  const safeWay =
+    cause === 'open-in-source'
+      ? 'If everyone may read that data, first open the existing znode with "znode acl set"'
+      : 'Choose a destination below a protected znode, or protect the existing one with "znode acl set"';
+  return [safeWay, '--ignore-acl, which copies no ACL: all new znodes are open to everyone, even the protected ones'];
 }
 
 export async function reviewPlan(plan: CheckedPlan, overrides: Overrides): Promise<Review> {

@@ -110,7 +110,7 @@ export class Interpreter {
 
   async #execute(command: ZkdCommand<object>, id: string, line: Line, translation?: Translation): Promise<number> {
     const { session, target, watches } = this.#options;
-    const { data, path, watch, convertData } = translation ?? {};
+    const { data, path, watch, convertData, isZkCliCreate = false } = translation ?? {};
     const { currentPath } = this.state;
     const { interruption } = line;
     const sessions: ZooKeeperSession[] = [];
@@ -127,6 +127,7 @@ export class Interpreter {
       credentials: session.credentials,
       connect,
       convertData,
+      isZkCliCreate,
       adaptArguments(args, invocation) {
         if (path) checkUnaskedPath(path, invocation);
         return withRelativePaths(withData(args, data), invocation, currentPath);

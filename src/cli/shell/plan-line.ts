@@ -26,8 +26,6 @@ export interface LineRules {
 }
 
 const OUTPUT_FLAGS = ['--json', '--quiet', '-q', '--no-color'];
-/** The `create` of zkCli.sh inherits no ACL. */
-const OPEN_ACL_FLAG = ['--acl', 'world:anyone:cdrwa'];
 
 /** Returns the steps of a line, which are none for a comment. Throws `usage` if the shell cannot run the line. */
 export function planLine(line: string, rules: LineRules): Step[] {
@@ -81,16 +79,13 @@ function planCommands(
     const { command, rest } = found;
     const isConfirmed = rules.yes || (rules.trustsZkCli && translation.isUnaskedInZkCli === true);
     const argv = isConfirmed && 'yes' in command.flags ? ['--yes', ...rest] : rest;
-    const keepsOpenAcl = !hasProgram && command.id === 'create' && !hasOwnFlags(rest, ownWords);
-    return { command, argv: keepsOpenAcl ? [...OPEN_ACL_FLAG, ...argv] : argv, translation };
+    const isZkCliCreate = !hasProgram && command.id === 'create' && !ownWords.some(isCreateFlagOfZkd);
+    return { command, argv, translation: { ...translation, isZkCliCreate } };
   });
 }
 
-/** Whether a `create` has an ACL, or a flag that zkCli.sh does not have. */
-function hasOwnFlags(args: readonly string[], ownWords: readonly string[]): boolean {
-  const isOwnFlag = (word: string): boolean => /^-(?![sect]+$)\D/.test(word) && !OUTPUT_FLAGS.includes(word);
-  return args.includes('--acl') || ownWords.some(isOwnFlag);
-}
+/** Whether a word is a flag that the `create` of zkCli.sh does not have. */
+const isCreateFlagOfZkd = (word: string): boolean => /^-(?![sect]+$)\D/.test(word) && !OUTPUT_FLAGS.includes(word);
 
 function rejectTargetFlags(words: readonly string[], { targetFlags }: LineRules): void {
   const flag = words.map((word) => word.split('=', 1)[0] ?? '').find((name) => targetFlags.has(name));

@@ -30,6 +30,8 @@ export interface ShellContext {
   adaptArguments(args: ArgInput, invocation: Invocation): ArgInput;
   /** Converts the data that `get` prints or that `set` has read, for an option of zkCli.sh such as `-b`. */
   readonly convertData: DataConversion | undefined;
+  /** Whether the line is the `create` of zkCli.sh, whose znodes inherit no ACL. */
+  readonly isZkCliCreate: boolean;
   /** The line that runs the command. Only the lines of a script have a number. */
   readonly line: { readonly text: string; readonly number?: number };
 }

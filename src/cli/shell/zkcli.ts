@@ -11,6 +11,8 @@ export interface Translation {
   readonly data?: string;
   /** Whether zkd would ask a question that zkCli.sh does not ask. */
   readonly isUnaskedInZkCli?: boolean;
+  /** Whether the line is a `create` that zkCli.sh accepts too. */
+  readonly isZkCliCreate?: boolean;
   /** The path in a spelling of zkCli.sh, as it is written. */
   readonly path?: Word;
   /** The watch to set on that path. */

@@ -17,7 +17,7 @@ import { timeoutFlag, waitFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { remoteSourceError, remoteTargetError } from '../../cli/hints/restore-remote.js';
 import { renderUp } from '../../cli/render/cluster.js';
-import { explicitName, rejectMisreadValues } from '../../cluster/index.js';
+import { explicitName } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { RunbookResult } from '../../operations/runbook/index.js';
@@ -170,7 +170,6 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
     const name = explicitName({ argument, flag: cluster, isFlagExplicit: isExplicit('cluster') });
     if ('cluster' in from) this.#checkSource(from.cluster);
     if (name !== undefined) this.#useTarget(name, from, argument);
-    rejectMisreadValues(mergeExplicitSettings(flags, {}));
 
     const result = await restore(
       {

@@ -15,7 +15,7 @@ import { findOwnInput } from '../../cli/input/own-input.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import type { CreateMode } from '../../zookeeper/index.js';
+import { OPEN_ACL, type CreateMode } from '../../zookeeper/index.js';
 import { chooseAcls, createNode, holdNode } from '../../znodes/index.js';
 import { durationFlag } from '../../cli/flags/common/duration.js';
 import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
@@ -128,7 +128,7 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
     this.isStream = !this.context.shell && this.invocation.isExplicit('ephemeral');
     const { args, flags } = await this.parse(ZnodeCreate);
     const mode = modeOf(flags);
-    const acl = optionalAclOf(flags.acl);
+    const acl = optionalAclOf(flags.acl) ?? (this.context.shell?.isZkCliCreate ? OPEN_ACL : undefined);
     const passedData = await readData(
       { data: args.data, file: flags.file, isFileExplicit: this.invocation.isExplicit('file') },
       this.context.stdin,

@@ -52,9 +52,14 @@ export function findOpenRestoreError(
       needsConversion
         ? advice`To require TLS and a certificate from every client, first run: ${cmd`zkd cluster up ${name} --secure`}`
         : 'To require TLS and a certificate from every client, run the same command with --secure',
-      ...(losesLogin ? [`To keep the logins, add their file and settings: ${manualPage('moving.md')}`] : []),
+      ...(losesLogin ? [describeLoginSteps(lost)] : []),
       'To restore the data without this protection, run the same command with --no-secure',
     ],
     details: { cluster: name, override: '--no-secure' },
   });
+}
+
+function describeLoginSteps(lost: readonly AccessRequirement[]): string {
+  const setting = lost.includes('login') ? ', including --set sessionRequireClientSASLAuth=true' : '';
+  return `To keep the logins, add their file and settings${setting}: ${manualPage('moving.md')}`;
 }

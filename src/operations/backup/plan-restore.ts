@@ -10,6 +10,7 @@ import {
   type ExplicitSettings,
   type MembersPlan,
   type RestoreTarget,
+  rejectMisreadValues,
 } from '../../cluster/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { step, type StepObserver } from '../../runtime/step-observer.js';
@@ -109,6 +110,8 @@ async function planWithNewestSnapshot(
 ): Promise<RestorePlan> {
   const { name, before, dryRun } = request;
   const { source, backup, ensemble = { cluster: name, zookeeper: null, settings: DEFAULT_SETTINGS } } = opened;
+  const explicit = request.settings({});
+  rejectMisreadValues(explicit, [ensemble.settings, target.settings ?? {}]);
   const chosen = request.settings(
     await findInheritedSettings(request, { ...opened, ensemble }, target, context.observer),
   );
@@ -122,7 +125,6 @@ async function planWithNewestSnapshot(
     await announceDrains(state.visitor.ownPaths, name, context);
   }
   const settings = mergeSettings(target.settings ?? DEFAULT_SETTINGS, chosen);
-  const explicit = request.settings({});
   if (!target.kept && !explicit.volume) warnAboutHostFiles(ensemble, context.observer);
   const version = image === undefined ? null : imageVersion(await context.engine.findImage(image));
   const requiredHeapBytes = findRequiredHeap(state, opened);

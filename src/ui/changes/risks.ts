@@ -33,7 +33,10 @@ function throwRejections(risks: readonly Risk[], plan: Alternative): void {
   const [first] = rejections;
   if (!first) return;
   const overrides = new Set(rejections.map(({ details }) => String(details['override'])));
-  throw first.with({ suggestions: suggestCommand(plan, plan.isCommandUnchecked ? [] : [...overrides]) });
+  const suggestions = plan.isCommandUnchecked
+    ? suggestCommand(plan)
+    : [...suggestCommand(plan, [...overrides]), ...first.suggestions];
+  throw first.with({ suggestions });
 }
 
 /** Throws for the first risk that the web UI does not accept. */

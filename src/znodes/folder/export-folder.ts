@@ -58,7 +58,9 @@ export async function planFolderExport(
     async apply() {
       await createFolders(folder).catch(throwUnwritable);
       const mayOverwrite = (file: string): boolean => overwrites.has(file);
-      return finish(await writeFolder(session, resolved, { dryRun: false, mayOverwrite }));
+      const written = await writeFolder(session, resolved, { dryRun: false, mayOverwrite });
+      // The failures of the plan are the cause. The files that it has kept are only a consequence.
+      return finish(planned.failures.count > 0 ? { ...written, failures: planned.failures } : written);
     },
   };
 }

@@ -118,7 +118,10 @@ async function copySource(
   if (!isIncomplete) return;
   throw new ZkdError('partial', `"${from}" was copied but not removed: some sequence counters could not be raised`, {
     details: { from, to, counters },
-    suggestions: ['To finish the move without them, add --no-keep-counters'],
+    suggestions: [
+      ...(counters.overLimit > 0 ? [`To finish the move with them, add --counter-limit ${counters.neededLimit}`] : []),
+      'To finish the move without them, add --no-keep-counters',
+    ],
   });
 }
 

@@ -107,8 +107,9 @@ class RecordWindow {
     const { record, children, nextSequence, isComplete } = this.#entries.shift() as Entry;
     this.#bytes -= record.data?.length ?? 0;
     const mayBeNew = !record.planned;
-    if (this.#options.raisesCounters && mayBeNew && nextSequence > children) return { ...record, work: 'counter' };
     const isLeaf = isComplete && children === 0;
+    if (this.#options.raisesCounters && mayBeNew && nextSequence > children)
+      return { ...record, work: isLeaf ? 'counter-only' : 'counter' };
     return isLeaf || isOpenForChildren(record) ? record : { ...record, work: 'children' };
   }
 }

@@ -54,7 +54,8 @@ export class ParentAccess {
     if (work === undefined) return acl;
     if (work === 'children' && (await this.allowsChildren(path, acl))) return acl;
     if (isOpenToEverybody(acl) || (await ensureIdentity(this.#session))) return this.#toTemporaryAcl(acl, position);
-    if (await this.allowsChildren(path, acl)) return acl;
+    // A counter that cannot be raised is reported later, and does not keep the znode from being written.
+    if (work === 'counter-only' || (await this.allowsChildren(path, acl))) return acl;
     throw noIdentityError(path);
   }
 

@@ -1,6 +1,12 @@
 /** The ancestors of an exported or copied tree. Their ACLs may be all that protects its data. */
 import { ZkdError } from '../../errors.js';
-import { isUnmaskedAcl, nextSequenceOf, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
+import {
+  isUnmaskedAcl,
+  isWorldReadable,
+  nextSequenceOf,
+  type AclEntry,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
 import { readStat } from '../tree/removal-guard.js';
 import { listPathsToRoot, readAcl } from '../tree/secrecy.js';
 import type { SourceParent } from './record-format.js';
@@ -23,13 +29,15 @@ export const findSourceCounter = (parents: readonly SourceParent[], path: string
   parents.find((candidate) => candidate.path === path)?.nextSequence;
 
 /**
- * Returns the ACL that a path has in the source, unless the source has no ACL to keep. Throws `refused` if it cannot be
- * copied.
+ * Returns the ACL that a path has in the source, unless the source has no ACL to keep. Throws `refused` if it hides data,
+ * and cannot be copied.
  */
 export function findSourceAcl(parents: readonly SourceParent[], path: string): readonly AclEntry[] | undefined {
   const parent = parents.find((candidate) => candidate.path === path);
   if (!parent || parents.every(({ acl }) => acl && isOpenToEverybody(acl))) return undefined;
   if (parent.acl && isUnmaskedAcl(parent.acl)) return parent.acl;
+  // Such an ACL hides nothing, and only its admins could copy it.
+  if (parent.acl && isWorldReadable(parent.acl)) return undefined;
   const message = `The missing parent "${path}" is protected in the source, but zkd could not read all of its ACL`;
   throw new ZkdError('refused', message, {
     details: { path, override: '--ignore-acl' },

@@ -5,8 +5,8 @@
  */
 import { OPEN_ACL, type AclEntry, type Permission } from '../../zookeeper/index.js';
 
-/** The work below a parent: only creating its `children`, or possibly raising its sequence `counter` as well. */
-export type ParentWork = 'children' | 'counter';
+/** The work below a parent: creating its `children`, possibly raising its `counter` as well, or the `counter-only`. */
+export type ParentWork = 'children' | 'counter' | 'counter-only';
 
 /** Whether a znode is `within` the written tree, or a missing parent `above` it. No other znodes get a final ACL. */
 export type Position = 'within' | 'above';

@@ -75,11 +75,11 @@ class ExposureCheck {
     if (await this.#willBeSecret(node)) return [];
     const state = await this.#stateOf(node);
     const path = this.#targetPathOf(node);
-    if (state === 'closed') return [{ kind: 'exposure', path, cause: 'open-in-source' }];
+    if (state === 'closed') return [{ kind: 'exposure', path, cause: 'open-in-source', isTreeWrite: true }];
     if (!this.#hasSecret(node) || !(await this.#getsData(node, state))) return [];
     if (this.query.ignoreAcl) return [{ kind: 'ignored-acl', path }];
     const cause = node.isClosedInTree ? 'closed-in-source' : 'leaves-parent';
-    return [{ kind: 'exposure', path: absolutePath(this.query.root, node.record.path), cause }];
+    return [{ kind: 'exposure', path: absolutePath(this.query.root, node.record.path), cause, isTreeWrite: true }];
   }
 
   #hasSecret({ record, isClosedInTree }: BranchNode): boolean {

@@ -27,7 +27,8 @@ export type Risk =
   | { readonly kind: 'application-removal' | 'application-setback'; readonly danger: Danger }
   /** The accident has cost an application data that the undo does not bring back. */
   | { readonly kind: 'application-loss'; readonly text: Advice }
-  | { readonly kind: 'exposure'; readonly path: string; readonly cause: ExposureCause }
+  /** `isTreeWrite` marks a copy or an import, whose override also discards the ACLs of the source. */
+  | { readonly kind: 'exposure'; readonly path: string; readonly cause: ExposureCause; readonly isTreeWrite?: true }
   /** The user has specified an ACL that ends the protection of secret data. */
   | { readonly kind: 'opens-secrets' }
   /** `path` is the open znode in the target, whose data is secret in the source. */

@@ -6,6 +6,10 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { runCommand, runJson } from '../../support/run-command.js';
 import { createWorld } from '../../support/worlds/ensemble-world.js';
+import { logOf, snapshotOf, stepsOf, writeFolder } from '../../support/data-files.js';
+import { createBackupWorld, useFolder } from '../../support/worlds/backup-world.js';
+
+const inFolder = useFolder();
 
 useFakeHostPorts();
 
@@ -39,13 +43,22 @@ describe('cluster up with jute.maxbuffer=4M', () => {
   });
 });
 
-it.each([
-  ['cluster:run', ['zk']],
-  ['cluster:restore', ['zk.tar.gz', 'zk']],
-])('%s rejects it, too', async (id, argv) => {
-  const { stderr, exitCode } = await runCommand(id, [...argv, '--set', 'enforceQuota=yes'], createWorld());
-  expect(exitCode).toBe(2);
-  expect(stderr).toContain('write true');
+it('cluster run rejects it, too', async () => {
+  const { stderr, exitCode } = await runCommand('cluster:run', ['zk', '--set', 'enforceQuota=yes'], createWorld());
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('write true')]);
+});
+
+it('a restore rejects it, unless the ensemble has it already', async () => {
+  const world = await createBackupWorld();
+  const files = { 'snapshot.0': snapshotOf(''), 'log.1': logOf(1n, [stepsOf(1n).create('/a', '')]) };
+  const name = await writeFolder(inFolder('data'), files);
+  const set = { enforceQuota: 'yes' };
+  const from = { places: [{ kind: 'dir', name } as const] };
+  const settings = (inherited: object) => ({ ...inherited, set });
+  const restore = () => world.restore({ from, replace: true, folder: inFolder('.'), dryRun: true, settings });
+  await expect(restore()).rejects.toThrow('write true');
+  await world.up({ explicitSettings: { set } });
+  expect(await restore()).toMatchObject({ dryRun: true });
 });
 
 it('a stored value blocks nothing, even if it is passed again or a change of it is undone', async () => {

@@ -236,6 +236,7 @@ describe('containers run', () => {
 
     it.each([
       `TOKEN=${'0a'.repeat(32)}\nKEY=`,
+      `TOKEN=${'0a'.repeat(32)}\nVERBOSE`,
       `TOKEN=${'QkJC'.repeat(16)}\nAPI_KEY=`,
       `TOKEN=${'QkJC'.repeat(16)}\nHTTP_PROXY`,
       `TOKEN=${'QkJC'.repeat(19)}\nDEBUG=`,

@@ -244,6 +244,16 @@ describe('a parent whose ACL forbids creating children', () => {
     expect(stateOf(target)).toEqual([]);
   });
 
+  it('is created without a key if only its counter needs one', async () => {
+    source.put('/empty', { acl: parseAcl('world:anyone:r') });
+    source.put('/empty/gone');
+    source.remove('/empty/gone');
+    vi.stubEnv('XDG_STATE_HOME', '/dev/null');
+    let text = '';
+    await exportTree(await connect(source), '/empty', (piece) => void (text += piece));
+    expect(await imported({}, undefined, text)).toMatchObject({ created: 1, counters: { failed: 1 } });
+  });
+
   it('gets no temporary entry if its ACL allows this user to create children', async () => {
     protect(`${ALICE}:cdrwa`);
     await imported({}, await connect(target, 'alice'));

@@ -237,8 +237,13 @@ describe('a copy to another ensemble', () => {
     expect((await target.getAcl('/app')).acl).toEqual(parseAcl('world:anyone:r'));
   });
 
-  it('refuses to create a parent whose ACL it cannot read completely, unless ACLs are ignored', async () => {
+  it('opens a parent that everyone may read, if it cannot read all of its ACL', async () => {
     await session.setAcl('/app', parseAcl(ADMIN_ONLY));
+    expect(await copy('/app/a')).toMatchObject({ created: 1, parents: [{ path: '/app', acl: OPEN_ACL }] });
+  });
+
+  it('refuses to create a closed parent whose ACL it cannot read, unless ACLs are ignored', async () => {
+    await session.setAcl('/app', parseAcl(`digest:${digestId('a:b')}:cdrwa`));
     expect(await failureOf(copy('/app/a'))).toMatchObject({ code: 'refused' });
     expect(await target.exists('/app')).toBeNull();
     expect(await copy('/app/a', { ignoreAcl: true })).toMatchObject({ parents: [{ path: '/app', acl: OPEN_ACL }] });

@@ -60,7 +60,9 @@ const findFinalBase64 = (line: string): string =>
 /** Checks whether a line without "=" looks like a part of the previous value, and not like the name of a variable. */
 function continuesValue(line: string, previous: string): boolean {
   if (!USUAL_NAME.test(line)) return true;
-  return !line.includes('_') && findFinalBase64(previous).length >= Math.min(...WRAP_WIDTHS);
+  const start = findFinalBase64(previous);
+  const isOtherAlphabet = HEXADECIMAL.test(start) && !HEXADECIMAL.test(line);
+  return !line.includes('_') && start.length >= Math.min(...WRAP_WIDTHS) && !isOtherAlphabet;
 }
 
 /** Checks whether a line looks like the padded end of a base64 value, which would become the name of a variable. */

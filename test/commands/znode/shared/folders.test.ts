@@ -180,7 +180,8 @@ describe('a folder that would not import as the same tree', () => {
   it('keeps the files of an earlier export if a znode cannot be read', async () => {
     await writeFiles({ 'lang/en': 'old' });
     world.znodes.put('/c/secret', { acl: parseAcl('world:anyone:c') });
-    expect(await exportFolder()).toMatchObject({ exitCode: 9 });
+    const { exitCode, stderr } = await exportFolder();
+    expect([exitCode, stderr]).toEqual([9, expect.stringMatching(/Error: .*\/c\/secret/)]);
     expect(await readFiles()).toEqual({ 'lang/en': 'old' });
   });
 });

@@ -96,6 +96,13 @@ describe('a new znode', () => {
       expect(await aclOf(root)).toEqual(CLOSED);
     });
 
+    it('is refused if its missing parent could not get children with --acl', async () => {
+      const before = listPaths();
+      const { exitCode, stderr } = await run('create /app/vault/far/new --parents --acl world:anyone:r');
+      expect([exitCode, listPaths()], stderr).toEqual([12, before]);
+      expect(await run('create /app/vault/new --parents --acl world:anyone:r')).toMatchObject({ exitCode: 0 });
+    });
+
     it('is no reason to refuse a command that finds the znode', async () => {
       expect(await run('set /app/vault/key new --create')).toMatchObject({ exitCode: 0 });
       expect((await run('create /app/vault/key')).stderr).toContain('already exists');
@@ -116,6 +123,11 @@ describe('a new znode', () => {
   ])('of "%s" in the shell gets the default of that program', async (line, acl) => {
     expect(await world.run('shell', [], { env: ENV, input: `${line}\n` })).toMatchObject({ exitCode: 0 });
     expect(await aclOf(listPaths().find((path) => path.startsWith('/app/vault/new')) ?? '')).toEqual(acl);
+  });
+
+  it("of zkCli.sh's create gets the ACL in ZKD_ACL", async () => {
+    await world.run('shell', [], { env: { ...ENV, ZKD_ACL: 'auth::cdrwa' }, input: 'create /public/new secret\n' });
+    expect(await aclOf('/public/new')).toEqual(CLOSED);
   });
 });
 
@@ -163,6 +175,11 @@ describe('hidden data', () => {
   ])('stays hidden in "%s", which needs no consent', async (line) => {
     const { exitCode, stderr } = await run(line);
     expect([exitCode, listWarnings(stderr)]).toEqual([0, []]);
+  });
+
+  it('is refused with the effect that the override has in that command', async () => {
+    expect((await run('cp /app/vault/team /copy')).stderr).toContain('all new znodes are open to everyone');
+    expect((await run('mv /app/vault/team /moved')).stderr).not.toContain('all new znodes');
   });
 
   it('gets its closed parent back from an export of a tree below that parent', async () => {
