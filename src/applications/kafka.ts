@@ -113,7 +113,7 @@ export const KAFKA: Application<'kafka-controller'> = {
   anchors: ['/brokers/ids', '/controller_epoch'],
   liveProcess: /\/brokers\/ids\/\d+$/,
   processes: { parent: '/brokers/ids' },
-  liveAlternative: "To change a topic's settings while the brokers run, use kafka-configs.sh",
+  liveAlternative: 'While the brokers run, change topics with kafka-topics.sh and kafka-configs.sh',
   vitalZnodes: [
     { path: /\/brokers\/topics\/([^/]+)$/, subject: topic, isEssential: true, isSetback: () => true },
     {

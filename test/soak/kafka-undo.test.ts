@@ -14,7 +14,8 @@ import { ACL_CHANGE, DATA_CHANGE, DELETION, listRestores, UndoOperator } from '.
 
 const ensembles = useEnsembles();
 let cluster: Cluster;
-const operator = new UndoOperator(useExampleRunner(() => ({ ZKD_CLUSTER: cluster.name })));
+const runner = useExampleRunner(() => ({ ZKD_CLUSTER: cluster.name }));
+const operator = new UndoOperator(runner);
 
 beforeAll(async () => {
   const settings = ['--size', '1', '--image', IMAGE, '--client-port', 'auto', '--set', 'preAllocSize=1024'];
@@ -119,7 +120,7 @@ it('a deleted topic that a producer has created again keeps its settings and its
   // These overwrite the new topic's znodes, and finally revert its settings.
   for (const line of listRestores(output)) {
     expect(output).not.toContain('znode rm');
-    output = await operator.run(`${line} --yes`);
+    output = await operator.run(`${line} --yes ${line.includes('/brokers/') ? '--force' : ''}`);
   }
   expect(await operator.followUp(output)).toBe(1);
   expect(await operator.followUp(await operator.run(undoTopic))).toBe(1);
@@ -136,10 +137,11 @@ it('a topic that Kafka has deleted comes back empty, as the plan says, and accep
     .poll(() => operator.run('zkd znode ls /requested/admin/delete_topics'), KAFKA_POLL)
     .not.toMatch('orders');
 
-  const plan = await operator.undo('/requested', DELETION, '--dry-run');
+  const { exitCode, output: plan } = await runner.type(await operator.findUndo('/requested', DELETION));
+  expect(exitCode, plan).toBe(12);
   const withoutRequest = listRestores(plan);
   expect(withoutRequest, plan).toHaveLength(2);
-  const [undoTopic, undoSettings] = withoutRequest.map((line) => `${line.replace(' --dry-run', '')} --yes`);
+  const [undoTopic, undoSettings] = withoutRequest.map((line) => `${line} --yes`);
   const output = await operator.run(undoTopic ?? '');
   expect(output).toContain('Kafka has deleted the messages of topic "orders" in /requested from its disks');
   expect(output).toContain('Then repeat this undo');
@@ -185,7 +187,7 @@ it('Kafka works after the undo of a recursive change of ACLs', async () => {
   await operator.run('ZKD_AUTH=digest:ops:example zkd znode acl set /locked auth::cdrwa --recursive --yes');
   await expect(kafka.client.create('rejected', [[1]])).rejects.toThrow();
 
-  const output = await operator.undo('/locked', ACL_CHANGE);
+  const output = await operator.undo('/locked', ACL_CHANGE, '--yes --ignore-acl');
   expect(output).toMatch(/^~ \/locked\/brokers\/ids\/1 +acl/im);
   expect(await operator.followUp(output)).toBe(1);
   expect(output).toContain('Restart the brokers one at a time');

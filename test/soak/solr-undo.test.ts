@@ -101,7 +101,7 @@ it('Solr works after the undo of a recursive change of ACLs', async () => {
   await operator.run('ZKD_AUTH=digest:ops:example zkd znode acl set /locked auth::cdrwa --recursive --yes');
   await expect(cloud.admin('RELOAD', { name: 'shop' })).rejects.toThrow();
 
-  const output = await operator.undo('/locked', ACL_CHANGE);
+  const output = await operator.undo('/locked', ACL_CHANGE, '--yes --ignore-acl');
   await operator.run(`zkd znode get /collections/shop/leaders/shard1/leader --connect ${cloud.zkHost}`);
   expect(output).toContain('Restart the Solr nodes one at a time');
   for (const node of cloud.nodes) {

@@ -1,6 +1,7 @@
 /** Applies the plan of a move: in one transaction, or by copying, verifying and removing. */
 import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { TransactionStep, ZooKeeperSession } from '../../zookeeper/index.js';
 import { copyTree } from '../transfer/copy.js';
 import { hasLowCounters, type CounterReport } from '../transfer/counters.js';
@@ -116,10 +117,11 @@ async function copySource(
   onCounters?.(counters);
   const isIncomplete = requested === 'all' ? hasLowCounters(counters) : counters.lowWithSequentialChildren > 0;
   if (!isIncomplete) return;
+  const higherLimit = cmd`--counter-limit ${counters.neededLimit}`;
   throw new ZkdError('partial', `"${from}" was copied but not removed: some sequence counters could not be raised`, {
     details: { from, to, counters },
     suggestions: [
-      ...(counters.overLimit > 0 ? [`To finish the move with them, add --counter-limit ${counters.neededLimit}`] : []),
+      ...(counters.overLimit > 0 ? [advice`To finish the move with them, add ${higherLimit}`] : []),
       'To finish the move without them, add --no-keep-counters',
     ],
   });

@@ -212,7 +212,7 @@ export class Counters {
     return stat ? readNextSequence(this.#session, path, stat) : undefined;
   }
 
-  /** Sends `count` increments. It waits for all transactions even if one fails, so that the counter then stands still. */
+  /** Sends `count` increments. It waits for all replies even after a failure, so that the counter then stands still. */
   #sendRound(pair: readonly TransactionStep[], count: number, maxPairs: number): Promise<void> {
     const send = async (): Promise<void> => {
       this.#options.signal?.throwIfAborted();

@@ -29,8 +29,8 @@ export const findSourceCounter = (parents: readonly SourceParent[], path: string
   parents.find((candidate) => candidate.path === path)?.nextSequence;
 
 /**
- * Returns the ACL that a path has in the source, unless the source has no ACL to keep. Throws `refused` if it hides data,
- * and cannot be copied.
+ * Returns the ACL that a path has in the source, unless the source has no ACL to keep. Throws `refused` if it hides
+ * data, and cannot be copied.
  */
 export function findSourceAcl(parents: readonly SourceParent[], path: string): readonly AclEntry[] | undefined {
   const parent = parents.find((candidate) => candidate.path === path);

@@ -20,11 +20,16 @@ export class UndoOperator {
     return this.run(`zkd znode history ${path} --recursive --since 1h`);
   }
 
-  /** Runs the first restore of this kind that the history of a tree suggests, and returns its output. */
-  async undo(path: string, kind: RegExp, flag = '--yes'): Promise<string> {
+  /** Returns the first restore of this kind that the history of a tree suggests. */
+  async findUndo(path: string, kind: RegExp): Promise<string> {
     const history = await this.readHistory(path);
     const [line] = listRestores(kind.exec(history)?.[0] ?? '');
-    return this.run(`${line ?? expect.unreachable(history)} ${flag}`);
+    return line ?? expect.unreachable(history);
+  }
+
+  /** Runs that restore, and returns its output. */
+  async undo(path: string, kind: RegExp, flags = '--yes'): Promise<string> {
+    return this.run(`${await this.findUndo(path, kind)} ${flags}`);
   }
 
   /** Runs the commands with which the output of an undo ends, and returns their number. */
