@@ -11,7 +11,7 @@ export type Interceptor = (call: {
 }) => void | Promise<void>;
 
 /** Whether a call only reads: a zkd killed before it leaves the same state as one killed before the next call. */
-export const isReadOnlyCall = (method: string): boolean => /^(info$|identify$|find|list|read)/.test(method);
+export const isReadOnlyCall = (method: string): boolean => /^(info$|identify$|exposes|find|list|read)/.test(method);
 
 /** Whether a call lists the files of a running member. That is an exec, but it only reads. */
 export const isListing = (method: string, [, options]: readonly unknown[]): boolean =>

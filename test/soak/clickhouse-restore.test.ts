@@ -126,8 +126,9 @@ it('the steps of the manual keep every acknowledged insert after a restore', asy
 it('without the steps, replicas lose acknowledged inserts after a restore, and cannot restart', async () => {
   const table = await startTable('unprepared');
   const backup = await backUpAndContinue(table);
-  const restored = await startZkd(['cluster', 'restore', backup, name, '--replace'], { cwd: folder });
-  expect(restored.exitCode).toBe(0);
+  const restore = ['cluster', 'restore', backup, name, '--replace'];
+  expect((await startZkd(restore, { cwd: folder })).exitCode).toBe(12);
+  expect((await startZkd([...restore, '--force'], { cwd: folder })).exitCode).toBe(0);
   await waitForSessions();
   for (const replica of replicas) await expect.poll(() => countReadOnly(replica, table), POLL).toBe('0');
   const rowsBefore = [...table.ledger];

@@ -65,6 +65,7 @@ describe("the manual's steps keep every acknowledged message, with and without t
         for (const topic of client.ledger.keys())
           await client.waitForSetting(topic, 'retention.ms', topic === 'accounts' ? DAY_MS : LONG_RETENTION_MS);
       };
+      await page.waitUntilUnregistered();
       await recover('If the previous data is at hand');
       // The folders cannot confirm the policy of a topic before its first compaction.
       await page.correctSettings(new Map([['accounts', 'cleanup.policy=compact']]));

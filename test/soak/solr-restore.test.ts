@@ -112,6 +112,7 @@ it('a restore of the collections keeps all documents, and one without the correc
   await ledger.copy().expectComplete();
 
   await site.resetNodes();
+  await site.waitUntilUnregistered();
   await site.follow(RESTORE, /--replace/);
   await startLaggingFirst(site, lagging);
   // The restored terms allow only the replica that is behind to lead, which then finds that it cannot.

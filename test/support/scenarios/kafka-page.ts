@@ -3,7 +3,9 @@ import { appendFile, cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
+import { expect } from 'vitest';
 import { asShellWord } from '../../../src/runtime/text/encode-text.js';
+import { KAFKA_POLL } from '../clients/kafka-client.js';
 import { kafkaJava } from '../clients/kafka-java.js';
 import type { Kafka } from '../clients/kafka.js';
 import { ZKD } from '../machines/machine.js';
@@ -69,6 +71,11 @@ export class KafkaPage {
         .replace('reconcile.py', `reconcile.py ${addedFlags}`),
     );
     return this.run(blocks.join(''));
+  }
+
+  /** Follows the end of step 1, after the brokers were stopped or killed. */
+  async waitUntilUnregistered(): Promise<void> {
+    await expect.poll(() => this.follow('1. Stop all brokers'), KAFKA_POLL).not.toMatch(/^\d+$/m);
   }
 
   /** Runs commands until one fails. The operator confirms every question. */

@@ -106,7 +106,7 @@ describe('export', () => {
   test("omits ephemeral nodes unless requested, and always omits ZooKeeper's own", async () => {
     const { session } = await serverWith(['/app']);
     await session.create('/app/mine', Buffer.from('x'), { mode: 'ephemeral' });
-    const paths = (text: string): string[] => [...text.matchAll(/"path":"([^"]+)"/g)].map(([, path]) => path ?? '');
+    const paths = (text: string): string[] => [...text.matchAll(/^\{"path":"([^"]+)"/gm)].map(([, path]) => path ?? '');
     expect(paths(await exported(session, '/'))).toEqual(['/', '/app']);
     expect(paths(await exported(session, '/app', { ephemerals: true }))).toEqual(['/', '/mine']);
   });
@@ -154,7 +154,7 @@ describe('export', () => {
     server.onRequest = ({ method, path }) => {
       if (method === 'get' && path === '/app/b/1') server.remove('/app/b');
     };
-    expect((await exported(session, '/app')).match(/"path":"[^"]+"/g)).toEqual([
+    expect((await exported(session, '/app')).match(/(?<=^\{)"path":"[^"]+"/gm)).toEqual([
       '"path":"/"',
       '"path":"/a"',
       '"path":"/b"',

@@ -84,13 +84,17 @@ export class SolrSite {
   /** Follows step 1. */
   async stopAndCopy(): Promise<void> {
     await this.cloud.stop();
-    const listNodes = async () =>
-      (await zkd(['znode', 'ls', `${this.chroot}/live_nodes`, '--cluster', this.name])).stdout;
-    await expect.poll(listNodes, SOLR_POLL).toBe('');
+    await this.waitUntilUnregistered();
     await this.follow('1. Stop Solr');
     await rm(this.pathOf('copies'), { recursive: true, force: true });
     for (const [index, { home }] of this.cloud.nodes.entries())
       await cp(home, this.#copyOf(index), { recursive: true });
+  }
+
+  async waitUntilUnregistered(): Promise<void> {
+    const listNodes = async () =>
+      (await zkd(['znode', 'ls', `${this.chroot}/live_nodes`, '--cluster', this.name])).stdout;
+    await expect.poll(listNodes, SOLR_POLL).toBe('');
   }
 
   /** Kills the nodes, and gives them the files that they had in step 1. */
