@@ -58,7 +58,9 @@ export function runningApplicationError(text: string, { application, path, isUnv
     details: { application: name, liveProcess: path, override: '--force' },
     suggestions: [
       ...(liveAlternative === undefined ? [] : [liveAlternative]),
-      `If you have stopped ${name}, wait until its sessions have expired`,
+      isUnverified
+        ? 'Use credentials that may read it, or the super user'
+        : `If you have stopped ${name}, wait until its sessions have expired`,
       `--force, if ${name} may delete that data`,
     ],
   });

@@ -52,9 +52,7 @@ export async function chooseAcls(
     return { acl: inherited, parentAcl: inherited };
   }
   if (!parents) return { acl };
-  const allowsChildren = acl.some(({ permissions }) => permissions.includes('create'));
-  const fallback = allowsChildren ? acl : undefined;
-  return { acl, parentAcl: await inheritAcl(session, parentPath(path) ?? '/', { fallback, mayExist: true }) };
+  return { acl, parentAcl: await inheritAcl(session, parentPath(path) ?? '/', { fallback: acl, mayExist: true }) };
 }
 
 /** Returns the error for a missing parent. It has no cause, because the server's error names the child instead. */

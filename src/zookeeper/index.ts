@@ -123,14 +123,15 @@ export const queryServer: ServerProbe = Object.assign(sendLoggedWord, { roundTri
  */
 export const openSession: OpenSession = async (options) => {
   const { openSessionWith } = await import('./session/connect.js');
-  const client =
+  const { openProtocolClient } = await import('./protocol/open-protocol-client.js');
+  const createKind =
     process.env['ZKD_CLIENT'] === 'zookeeper' && !options.tunnel
-      ? (await import('./npm-client/index.js')).npmClient(options)
-      : { open: (await import('./protocol/open-protocol-client.js')).openProtocolClient };
+      ? (await import('./npm-client/index.js')).npmClient
+      : () => ({ open: openProtocolClient });
   return withDebugLog(
     'zookeeper',
     `connect ${options.servers.map(formatServer).join()}`,
-    openSessionWith(client, options),
+    openSessionWith(createKind, options),
   );
 };
 export { waitForCondition, type CheckResult, type Condition } from './wait-for-condition.js';

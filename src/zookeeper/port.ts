@@ -152,7 +152,7 @@ export interface ZooKeeperSession {
   /** Returns null if the node does not exist. */
   exists(path: string): Promise<Stat | null>;
   children(path: string, options?: ReadOptions): Promise<NodeChildren>;
-  /** Opens a second session without a chroot, with the credentials that this one had at its start. Close it too. */
+  /** Opens a second session with the same credentials, but without a chroot. The caller must close it. */
   openWithoutChroot(): Promise<ZooKeeperSession>;
   /** Returns the path of the created node. Rejects with `not-found` if the parent does not exist. */
   create(path: string, data: Uint8Array, options?: CreateOptions): Promise<string>;

@@ -260,7 +260,7 @@ class FakeSession implements port.ZooKeeperSession {
   state: port.SessionState = 'connected';
   readonly isReadOnly = false;
   readonly isKeeper = false;
-  readonly openWithoutChroot: () => Promise<port.ZooKeeperSession>;
+  #options: port.SessionOptions;
   readonly #server: FakeZooKeeper;
   #caller: Caller;
   readonly #chroot: string;
@@ -284,7 +284,7 @@ class FakeSession implements port.ZooKeeperSession {
   ) {
     const { servers, chroot = '', sessionTimeoutMs = 10_000, timeoutMs = 10_000 } = options;
     const { auth = [], isSuperUser = false, superviseRelease } = options;
-    this.openWithoutChroot = () => openFakeSession(server, { ...options, chroot: '/' });
+    this.#options = options;
     this.id = id;
     this.#connectionInfo = { address, serverPort: servers[0]?.port ?? 0, establishedAtMs: Date.now() };
     this.timeoutMs = sessionTimeoutMs;
@@ -311,8 +311,13 @@ class FakeSession implements port.ZooKeeperSession {
     return this.#caller.identities.length > 0;
   }
 
-  async authenticate(_scheme: string, credential: string): Promise<void> {
+  openWithoutChroot(): Promise<port.ZooKeeperSession> {
+    return openFakeSession(this.#server, { ...this.#options, chroot: '/' });
+  }
+
+  async authenticate(scheme: string, credential: string): Promise<void> {
     await turn();
+    this.#options = { ...this.#options, auth: [...(this.#options.auth ?? []), { scheme, credential }] };
     this.#caller = { ...this.#caller, identities: [...this.#caller.identities, digestId(credential)] };
   }
 

@@ -28,7 +28,7 @@ describe('the sidecar of the manual', { timeout: 900_000 }, () => {
   it('keeps the session of the C client while each member is killed or hangs', { tags: ['npm-client'] }, async () => {
     const { servers } = parseConnectString(await startSidecar({ cluster, folder }, ensembles));
     const options = { servers, sessionTimeoutMs: 30_000, timeoutMs: 60_000 };
-    const session = await openSessionWith(npmClient(options), options);
+    const session = await openSessionWith(npmClient, options);
     ensembles.defer(() => session.close());
     await session.create('/c-client', Buffer.alloc(0), { mode: 'ephemeral' });
     for (const fault of ['kill', 'pause'])

@@ -32,7 +32,7 @@ function listExposureRemedies({ cause, isTreeWrite }: Extract<Risk, { kind: 'exp
     cause === 'open-in-source'
       ? 'If everyone may read that data, first open the existing znode with "znode acl set"'
       : 'Choose a destination below a protected znode, or protect the existing one with "znode acl set"';
-  return [safeWay, '--ignore-acl, which copies no ACL: all new znodes are open to everyone, even the protected ones'];
+  return [safeWay, 'With --ignore-acl, all new znodes are open to everyone, even the protected ones'];
 }
 
 export async function reviewPlan(plan: CheckedPlan, overrides: Overrides): Promise<Review> {

@@ -33,10 +33,9 @@ function throwRejections(risks: readonly Risk[], plan: Alternative): void {
   const [first] = rejections;
   if (!first) return;
   const overrides = new Set(rejections.map(({ details }) => String(details['override'])));
-  const suggestions = plan.isCommandUnchecked
-    ? suggestCommand(plan)
-    : [...suggestCommand(plan, [...overrides]), ...first.suggestions];
-  throw first.with({ suggestions });
+  if (plan.isCommandUnchecked) throw first.with({ suggestions: suggestCommand(plan) });
+  const notes = first.suggestions.filter((suggestion) => !String(suggestion).startsWith('--'));
+  throw first.with({ suggestions: [...notes, ...suggestCommand(plan, [...overrides])] });
 }
 
 /** Throws for the first risk that the web UI does not accept. */

@@ -1,9 +1,18 @@
 /** Chooses the ACL of a new znode for which the user has specified none. ZooKeeper would open it to everyone. */
 import { ZkdError } from '../../errors.js';
-import { isUnmaskedAcl, OPEN_ACL, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
+import {
+  isUnmaskedAcl,
+  joinPath,
+  nodeName,
+  OPEN_ACL,
+  parentPath,
+  type AclEntry,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
 import { readStat } from '../tree/removal-guard.js';
 import { readAcl } from '../tree/secrecy.js';
 import { deniesChildren } from './closed-parents.js';
+import { ParentAccess } from './parent-access.js';
 import { finalAclOf, isOpenToEverybody } from './temporary-acl.js';
 
 type Acl = readonly AclEntry[];
@@ -15,7 +24,7 @@ interface Ancestor {
 }
 
 export interface InheritanceOptions {
-  /** The ACL to use if that of the parent cannot be copied. */
+  /** The ACL to use for a parent if its own parent's cannot be copied. It must let the user create children. */
   readonly fallback?: Acl | undefined;
   /** Whether the command has the flag `--acl`. */
   readonly acceptsAcl?: boolean;
@@ -41,7 +50,9 @@ export class AclInheritance {
     const { acl } = ancestor;
     if (acl && isOpenToEverybody(acl)) return OPEN_ACL;
     if (acl && isUnmaskedAcl(acl) && allowsChanges(acl)) return acl;
-    if (this.options.fallback) return this.options.fallback;
+    const { fallback } = this.options;
+    const sibling = joinPath(ancestor.path, nodeName(path));
+    if (fallback && (await new ParentAccess(this.session).allowsChildren(sibling, fallback))) return fallback;
     // The servers reject such a creation, and their error says more.
     if (await this.#cannotBeCreated(path, ancestor)) return OPEN_ACL;
     throw uncopyableAclError(path, ancestor, this.options);
@@ -76,11 +87,12 @@ const allowsChanges = (acl: Acl): boolean =>
 function uncopyableAclError(path: string, { path: parent, acl }: Ancestor, options: InheritanceOptions): ZkdError {
   const problem =
     acl && isUnmaskedAcl(acl) ? 'with that ACL, nobody could change it' : 'you may not read all of that ACL';
-  const suggestion = options.acceptsAcl
+  const asksForAcl = options.acceptsAcl === true && !options.fallback;
+  const suggestion = asksForAcl
     ? '--acl ACL, such as auth::cdrwa for your own login or world:anyone:cdrwa for everyone'
     : `Create "${path}" first, with "znode create" and --acl`;
   return new ZkdError('refused', `The new znode "${path}" cannot inherit the ACL of "${parent}": ${problem}`, {
-    details: { path, override: options.acceptsAcl ? '--acl' : null },
+    details: { path, override: asksForAcl ? '--acl' : null },
     suggestions: [suggestion],
   });
 }

@@ -78,7 +78,8 @@ export class ProtocolSession {
   #send<Response>(done: Callback<Response>, request: Omit<Request<Response>, 'deadline'>): void {
     const { timeoutMs = TIMEOUT_MS } = this.#options;
     this.#opening ??= openConnection(openProtocolClient, { ...this.#options, auth: this.#credentials });
-    void this.#opening
+    const opening = this.#opening;
+    void opening
       .then((connection) =>
         new SessionRequests(connection, timeoutMs).send({ ...request, deadline: performance.now() + timeoutMs }),
       )
@@ -86,7 +87,8 @@ export class ProtocolSession {
         ({ code, response }) => done(code, response),
         (error: unknown) => {
           logIgnoredError('The request is handled as a connection loss', error);
-          this.#opening = undefined;
+          // Another request that has failed may already have replaced the connection.
+          if (this.#opening === opening) void this.close();
           done(CONNECTION_LOST);
         },
       );

@@ -41,8 +41,12 @@ export interface ClientKind extends Pick<WriteOptions, 'createInSteps'> {
   readonly open: OpenClient;
 }
 
-/** Opens a session with clients of this kind. */
-export async function openSessionWith(kind: ClientKind, options: SessionOptions): Promise<ZooKeeperSession> {
+/** Opens a session with clients of the kind that `createKind` returns. Each session needs its own. */
+export async function openSessionWith(
+  createKind: (options: SessionOptions) => ClientKind,
+  options: SessionOptions,
+): Promise<ZooKeeperSession> {
+  const kind = createKind(options);
   const { timeoutMs = DEFAULT_TIMEOUT_MS, chroot = '/', auth = [] } = options;
   const connection = await openConnection(kind.open, options);
   return new Session(connection, {
@@ -52,7 +56,10 @@ export async function openSessionWith(kind: ClientKind, options: SessionOptions)
     hasCredentials: auth.length > 0 || options.tls?.cert !== undefined,
     isSuperUser: options.isSuperUser ?? false,
     superviseRelease: options.superviseRelease,
-    openWithoutChroot: async () => openSessionWith(kind, { ...(await refreshOptions(options)), chroot: '/' }),
+    async openWithoutChroot(added) {
+      const current = await refreshOptions(options);
+      return openSessionWith(createKind, { ...current, auth: [...(current.auth ?? []), ...added], chroot: '/' });
+    },
     limit: new RequestLimit((size) => probeRequestSize(options, size)),
   });
 }

@@ -34,7 +34,8 @@ const DRAIN_TIMEOUT_MS = 2000;
 
 export interface SessionSettings extends WriteOptions, Pick<SessionOptions, 'superviseRelease'> {
   readonly timeoutMs: number;
-  readonly openWithoutChroot: ZooKeeperSession['openWithoutChroot'];
+  /** Opens a session with the original options and these additional credentials, but without a chroot. */
+  readonly openWithoutChroot: (added: NonNullable<SessionOptions['auth']>) => Promise<ZooKeeperSession>;
 }
 
 type Version = { readonly version?: number };
@@ -46,7 +47,8 @@ interface ReplySize<Response> extends ReadOptions {
 export class Session implements ZooKeeperSession {
   readonly id: string;
   readonly chroot: string | null;
-  readonly openWithoutChroot: ZooKeeperSession['openWithoutChroot'];
+  readonly #openWithoutChroot: SessionSettings['openWithoutChroot'];
+  readonly #addedCredentials: { readonly scheme: string; readonly credential: string }[] = [];
   readonly #connection: SessionConnection;
   readonly #requests: SessionRequests;
   readonly #reads: Reads;
@@ -63,7 +65,7 @@ export class Session implements ZooKeeperSession {
   constructor(connection: SessionConnection, options: SessionSettings) {
     this.#connection = connection;
     this.chroot = options.chroot;
-    this.openWithoutChroot = options.openWithoutChroot;
+    this.#openWithoutChroot = options.openWithoutChroot;
     this.#limit = options.limit;
     this.#superviseRelease = options.superviseRelease;
     this.#requests = new SessionRequests(connection, options.timeoutMs);
@@ -104,7 +106,12 @@ export class Session implements ZooKeeperSession {
     return this.#operate('authenticate for', '/', async (operation, deadline) => {
       await this.#writes.authenticate(operation, deadline, scheme, credential);
       this.#writes.hasCredentials = true;
+      this.#addedCredentials.push({ scheme, credential });
     });
+  }
+
+  openWithoutChroot(): Promise<ZooKeeperSession> {
+    return this.#openWithoutChroot(this.#addedCredentials);
   }
 
   listIdentities(): Promise<readonly Identity[] | null> {

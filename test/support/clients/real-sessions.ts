@@ -26,7 +26,7 @@ interface Client {
 const CLIENTS = {
   'the client in ZooKeeper’s protocol': { open: openSession, watchesTrees: true, tags: [] },
   'the client of the npm package': {
-    open: (options) => openSessionWith(npmClient(options), options),
+    open: (options) => openSessionWith(npmClient, options),
     watchesTrees: false,
     tags: ['npm-client'],
   },

@@ -140,11 +140,18 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       expect((await session.getAcl(`${root}/c`)).acl).toEqual(acl);
     });
 
-    it('opens a second session that sees what is outside its chroot', async () => {
+    it('opens a second session that works outside its chroot, with the credentials that were added', async () => {
       await fresh();
-      const whole = await (await open({ chroot: root })).openWithoutChroot();
-      const stat = await whole.exists(root).finally(() => whole.close());
-      expect([whole.chroot, stat]).toEqual([null, await session.exists(root)]);
+      const inner = await open({ chroot: root });
+      await inner.authenticate('digest', 'outer:secret');
+      const acl = [{ scheme: 'auth', id: '', permissions: ['read', 'create', 'delete'] }] as const;
+      await inner.create('/closed', bytes(''), { acl });
+      const path = `${root}/closed/child`;
+      const outer = await inner.openWithoutChroot();
+      await outer.transact([{ kind: 'create', path, data: bytes('x'), acl: OPEN_ACL }]).finally(() => outer.close());
+      await inner.sync('/');
+      expect((await inner.get('/closed/child')).data).toEqual(bytes('x'));
+      await inner.delete('/closed/child');
     });
 
     it('returns null from exists for a missing node, and fails to read it', async () => {

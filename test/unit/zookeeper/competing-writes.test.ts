@@ -19,7 +19,9 @@ beforeEach(async () => {
   tree = new FakeTree();
   tree.create('/a', DATA, {}, OTHER);
   client = createFakeClient(tree, 'a');
-  session = await openSessionWith({ open: async () => client }, { servers: [{ host: '127.0.0.1', port: 2181 }] });
+  session = await openSessionWith(() => ({ open: async () => client }), {
+    servers: [{ host: '127.0.0.1', port: 2181 }],
+  });
 });
 afterEach(() => session.close());
 

@@ -98,7 +98,7 @@ describe('a new znode', () => {
 
     it('is refused if its missing parent could not get children with --acl', async () => {
       const before = listPaths();
-      const { exitCode, stderr } = await run('create /app/vault/far/new --parents --acl world:anyone:r');
+      const { exitCode, stderr } = await run(`create /app/vault/far/new -p --acl digest:${digestId('other:x')}:cdrwa`);
       expect([exitCode, listPaths()], stderr).toEqual([12, before]);
       expect(await run('create /app/vault/new --parents --acl world:anyone:r')).toMatchObject({ exitCode: 0 });
     });
