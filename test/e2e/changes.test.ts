@@ -12,16 +12,13 @@ beforeAll(async () => {
 
 const read = async () => (await zkd(['znode', 'get', '/kept', '--cluster', cluster.name])).stdout;
 
-it('a leftover ZKD_CONNECT of another ensemble prevents a removal, and causes a warning for a read', async () => {
+it('a leftover ZKD_CONNECT of another ensemble prevents a removal and a read', async () => {
   const exported = await succeed<Record<string, string>>(['cluster', 'env', cluster.name]);
   const env = { ...exported, ZKD_CLUSTER: 'zkdtest-staging' };
   const conflict = `ZKD_CONNECT points to ensemble "${cluster.name}"`;
-  await expectFailure(['znode', 'rm', '/kept'], { exitCode: 2, code: 'usage', messageParts: [conflict] }, { env });
-  expect(await zkd(['znode', 'get', '/kept'], { env })).toMatchObject({
-    exitCode: 0,
-    stdout: 'blue',
-    stderr: expect.stringContaining(conflict) as string,
-  });
+  for (const command of ['rm', 'get'])
+    await expectFailure(['znode', command, '/kept'], { exitCode: 2, code: 'usage', messageParts: [conflict] }, { env });
+  expect(await read()).toBe('blue');
 });
 
 it('ZKD_DRY_RUN leaves the data and the ensemble unchanged', async () => {
