@@ -2,6 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { StalePlanError } from './revision.js';
 import { formatCount } from '../../runtime/text/plural.js';
+import { comparePaths } from './tree-path.js';
 
 export interface NodeFailure {
   readonly path: string;
@@ -66,7 +67,8 @@ export class Failures {
       details: {
         ...details,
         failedCount: this.#count,
-        failed: this.#listed.map(({ path, message }) => ({ path, message })),
+        // The requests run concurrently, so the order of their failures varies.
+        failed: this.#listed.toSorted((a, b) => comparePaths(a.path, b.path)),
       },
     });
   }
