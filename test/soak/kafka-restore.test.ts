@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { DAY_MS, KAFKA_POLL, LONG_RETENTION_MS } from '../support/clients/kafka-client.js';
 import type { Kafka } from '../support/clients/kafka.js';
 import { succeed, up, useEnsembles } from '../support/scenario.js';
-import type { KafkaPage } from '../support/scenarios/kafka-page.js';
+import { readKafkaBlocks, type KafkaPage } from '../support/scenarios/kafka-page.js';
 import { KafkaPast } from '../support/scenarios/kafka-past.js';
 import { startKafkaSite } from '../support/scenarios/kafka-site.js';
 import { Random } from '../support/zab/random.js';
@@ -151,6 +151,7 @@ it("the restore of a topic's removed settings keeps its messages", async () => {
   await page.backUp();
   await kafka.client.send();
   await succeed(['znode', 'rm', '/config/topics/orders', '--force', '--cluster', name]);
-  await page.follow('Restore one tree');
+  await expect(page.follow('Restore one tree')).rejects.toMatchObject({ exitCode: 12 });
+  await page.run(`${readKafkaBlocks('Restore one tree').join('').trimEnd()} --force`);
   await kafka.expectLedgerAfterRestart();
 });
