@@ -38,7 +38,7 @@ async function startOldServer(
   // Bitnami's script sets these ACLs at the first start.
   for (const path of ['/', '/zookeeper', '/zookeeper/quota'])
     await change('acl', 'set', path, 'sasl:shop:cdrwa', '--yes');
-  await change('create', '/shop', 'open');
+  await change('create', '/shop', 'open', '--acl', 'world:anyone:cdrwa');
   await change('create', '/shop/token', 'private', '--acl', 'sasl:shop:cdrwa');
   return address;
 }
