@@ -258,7 +258,7 @@ for (const image of [IMAGE_3_8, IMAGE])
       const past = await type(`zkd znode restore /n --before ${zxid} --prune --dry-run --json`);
       expect(JSON.parse(past.stdout)).toMatchObject({ unchanged: count, created: 0 });
       const loaded = await type(
-        `zkd cluster restore ${from} --before ${zxid} --image ${image} --replace --dry-run --json`,
+        `zkd cluster restore ${cluster.name} ${from} --before ${zxid} --image ${image} --replace --dry-run --json`,
       );
       expect(JSON.parse(loaded.stdout)).toMatchObject({ backup: { znodes: count + 5 } });
     }
