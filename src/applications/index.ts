@@ -40,6 +40,7 @@ export {
 export type { LoggedSettings, Site, UndoWrite, WriteKind } from './undo-rules.js';
 export {
   ANY_APPLICATION,
+  ANY_PAGE,
   describeRemoval,
   describeSetback,
   describeUnknownSetback,

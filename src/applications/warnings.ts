@@ -76,7 +76,7 @@ export const ANY_APPLICATION = formatList(
   APPLICATIONS.map(({ name }) => name),
   'or',
 );
-const ANY_PAGE = formatList(
+export const ANY_PAGE = formatList(
   APPLICATIONS.map(({ page }) => manualPage(page)),
   'or',
 );

@@ -96,6 +96,7 @@ export {
 export { readPrivateValuesOf } from './gather/private-values.js';
 export type { ActionResult } from './actions/member-actions.js';
 export { formatHostFile, withAbsoluteHostPaths } from './model/host-files.js';
+export { DEFAULT_KEPT_SNAPSHOTS } from './member/zoo-cfg.js';
 export { toZooCfgSettings, type ZooCfgSettings } from './model/zoo-cfg-settings.js';
 export { adaptCommand } from './actions/exec-command.js';
 export { readSpecFile } from './model/spec-file.js';

@@ -16,6 +16,15 @@ export interface FileSummary {
   readonly mode: number;
 }
 
+/** A file, directory or link below a directory. */
+export interface FolderEntry {
+  readonly path: string;
+  readonly isDirectory: boolean;
+  readonly sizeBytes: number;
+  /** In Unix milliseconds. The engine may report only whole seconds. */
+  readonly modifiedAtMs: number;
+}
+
 export interface StreamedFile {
   readonly path: string;
   readonly content: AsyncIterable<Uint8Array>;
@@ -138,6 +147,8 @@ export interface ContainerIoCalls {
    * it.
    */
   streamFiles(id: string, path: string): AsyncIterable<StreamedFile>;
+  /** Yields everything below a directory, including other mounts. The engine sends the files too, so stop early. */
+  listEntries(id: string, folder: string): AsyncIterable<FolderEntry>;
   /** Whether a folder contains a non-empty file whose name starts with `prefix`. Stops reading at the first match. */
   hasFile(id: string, folder: string, prefix: string): Promise<boolean>;
   /**
@@ -154,6 +165,11 @@ export interface ContainerIoCalls {
    * be started, `end()` reports the error.
    */
   attachExec(id: string, options: AttachedExecOptions): Promise<AttachedExec>;
+  /**
+   * Attaches to a container without a terminal that has not started yet. The result yields all its output unchanged,
+   * and ends when the container exits or `signal` aborts. A slow reader makes the container wait.
+   */
+  attachOutput(id: string, signal: AbortSignal): Promise<AsyncIterable<OutputChunk>>;
   /** Yields log lines in the engine's order; with `follow` until the container ends or `signal` aborts. */
   logs(id: string, options?: LogOptions): AsyncIterable<LogLine>;
 }

@@ -199,6 +199,8 @@ export interface ContainerDetails extends ContainerSummary {
   readonly autoRemove?: boolean;
   /** The paths at which files or folders of the host are mounted. */
   readonly bindMounts?: readonly string[];
+  /** The path on the host, or the name of the volume with any subpath, by mount point. */
+  readonly mountSources?: Readonly<Record<string, string>>;
   readonly tmpfsMounts?: readonly string[];
   /** The folder in which the command starts, unless that is the root. */
   readonly workingFolder?: string;

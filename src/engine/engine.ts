@@ -241,5 +241,9 @@ export interface VolumeCalls {
    */
   createVolume(name: string, labels?: Labels, options?: { readonly isShared?: boolean }): Promise<void>;
   listVolumes(filter: VolumeFilter): Promise<VolumeSummary[]>;
-  removeVolume(name: string): Promise<void>;
+  /**
+   * Removes a volume. A swarm cannot empty one on a host without the image. That is an error only with `hasData`,
+   * because otherwise the host may never have run the container.
+   */
+  removeVolume(name: string, options?: { readonly hasData?: boolean }): Promise<void>;
 }

@@ -3,6 +3,7 @@ import type { Engine, SwarmCalls } from './engine.js';
 
 /** The calls that change no container, network or volume. Any other call counts as a change, including a command. */
 const READING_CALLS: ReadonlySet<PropertyKey> = new Set<keyof Engine | keyof SwarmCalls>([
+  'attachOutput',
   'close',
   'createsDependenciesFirst',
   'events',
@@ -22,6 +23,7 @@ const READING_CALLS: ReadonlySet<PropertyKey> = new Set<keyof Engine | keyof Swa
   'keepsLoopbackNameServers',
   'listAttachments',
   'listContainers',
+  'listEntries',
   'listHosts',
   'listImages',
   'listNetworks',

@@ -22,14 +22,16 @@ it.each(CASES)(
     const user = await ComposeUser.start(name, { services: await defineServers(ensembles, layout, size) });
     const path = `/${name}/cluster/id`;
     await user.zkd(`znode create ${path} '{"id":"${name}"}' --parents`);
+    const volumes = await user.listVolumes();
     await user.compose('down --timeout 0');
     await user.up();
     await user.zkd(`znode create ${path} '{"id":"new"}' --parents`);
 
-    const { notes, checks } = await user.askDoctor();
+    const { conclusion, checks } = await user.askDoctor();
     expect(checks.map(({ id }) => id)).not.toContain('earlier-data');
-    expect(notes).toEqual([expect.stringContaining(`ago, with /${name})`)]);
-    expect(await user.follow(notes[0])).toContain(path);
+    expect(conclusion.summary).toContain('Its data begins at');
+    expect(conclusion.nextSteps.join()).toMatch(new RegExp(volumes.join('|')));
+    expect(conclusion.nextSteps.join()).not.toContain('znode restore');
 
     const error = `java.lang.RuntimeException: Invalid cluster.id in: meta.properties. Expected new, but read ${name}`;
     user.file.services['kafka'] = { image: IMAGE, entrypoint: ['sh', '-c', `echo ${error}; exit 1`] };

@@ -46,10 +46,12 @@ it('names the volume on which a recreated container has left its logs, and bring
   await start();
 
   const { causes, nextSteps } = await conclude(connect);
-  expect(causes).toEqual([expect.stringContaining(oldLogs.slice(0, 12))]);
+  expect(causes).toEqual([expect.stringContaining('started without the transaction logs')]);
   // Another test may leave logs at the same time, which the doctor cannot tell from these.
   const step = nextSteps.find((text) => text.includes(`--from-volume ${oldLogs}`)) ?? '';
-  const restore = /zkd (znode restore .*)/.exec(step)?.[1] ?? expect.unreachable(nextSteps.join('\n'));
+  const restore =
+    /zkd (znode restore .*)/.exec(step.replace(/ --dry-run(?= --|$)/, ''))?.[1] ??
+    expect.unreachable(nextSteps.join('\n'));
   await succeed([...restore.split(' '), '--yes']);
   expect(await succeed(['znode', 'get', `/${name}`, '--connect', connect])).toMatchObject({ data: 'kept' });
 });

@@ -3,6 +3,7 @@
 // @module-tag root
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
+import type { Report } from '../../src/operations/doctor/index.js';
 import { officialService, type Service } from '../support/machines/compose-project.js';
 import { usePrivateEngine } from '../support/machines/private-engine.js';
 import { docker, IMAGE, useEnsembles } from '../support/scenario.js';
@@ -20,57 +21,67 @@ const broker = (line: string, end: string): Service => ({
   entrypoint: ['sh', '-c', `echo '${line}'; ${end}`],
 });
 
-it('a restore of replaced logs is advised only while their znodes are missing', { timeout: 600_000 }, async () => {
-  const name = ensembles.name();
-  const zk = { ...officialService(), volumes: ['data:/data'] };
-  const user = await ComposeUser.start(name, { services: { zk }, volumes: { data: {} } });
-  await user.zkd(`znode create /cluster/id '{"id":"${name}"}' --parents`);
-  await user.zkd(`znode create /${name}`);
-  const volumes = await user.listVolumes();
-  const isOwnRestore = (step: string): boolean => volumes.some((volume) => step.includes(`--from-volume ${volume}`));
-  await user.compose('down --timeout 0');
-  await sleep(MIN_VOLUME_AGE_MS);
-  await user.up();
-  await user.zkd(`znode create /cluster/id '{"id":"new"}' --parents`);
-  const [cause] = (await user.askDoctor([10])).conclusion.causes;
-  expect(cause).toContain(` /${name}`);
-  expect(cause).not.toContain(' /cluster/id');
-
-  const error = `java.lang.RuntimeException: Invalid cluster.id in: meta.properties. Expected new, but read ${name}`;
-  user.file.services['kafka'] = broker(error, 'exit 1');
-  await user.up();
-  const { conclusion, checks } = await user.askDoctor([10]);
-  expect(conclusion.causes[0]).toContain(' /cluster/id');
-  expect(conclusion.nextSteps[0]).toMatch(/stop/i);
-  await user.follow(`${checks.flatMap(({ cures }) => cures).find(isOwnRestore)} --yes`);
-  expect(await user.zkd('znode get /cluster/id')).toContain(name);
-
-  await user.zkd(`znode rm /${name}`);
-  await user.zkd('znode set /cluster later');
-  const after = (await user.askDoctor()).checks;
-  expect(after.find(({ id }) => id === 'applications')?.message).toContain('has the right one now');
-  expect(after.flatMap(({ cures }) => cures).filter(isOwnRestore)).toEqual([]);
+const withNamedSnapshots = () => ({
+  services: { zk: { ...officialService(), volumes: ['data:/data'] } },
+  volumes: { data: {} },
 });
 
-it('replaced logs are reported although another ensemble has left later ones', { timeout: 600_000 }, async () => {
-  const zk = { ...officialService(), volumes: ['data:/data'] };
-  const user = await ComposeUser.start(ensembles.name(), { services: { zk }, volumes: { data: {} } });
-  await user.zkd('znode create /lost');
+async function recreate(...users: ComposeUser[]): Promise<void> {
+  for (const user of users) await user.compose('down --timeout 0');
   await sleep(MIN_VOLUME_AGE_MS);
-  // Unlike a standalone server, a member writes transactions with an epoch. The doctor does not read its snapshots,
-  // because their volume has an unrelated name.
-  const member = { ...officialService({ ZOO_STANDALONE_ENABLED: 'false' }), volumes: ['other:/data'] };
-  const other = await ComposeUser.start(ensembles.name(), { services: { member }, volumes: { other: {} } });
-  await other.zkd('znode create /foreign');
-  await other.compose('down --timeout 0');
-  await user.compose('down --timeout 0');
-  await user.up();
-  await user.zkd('znode create /new');
+  for (const user of users) await user.up();
+}
 
-  expect((await user.askDoctor([10])).conclusion.causes[0]).toContain(' /lost');
+/** Returns the restores of a report in their printed order. Each must be a preview. */
+function listPreviews({ conclusion, checks, notes }: Report<string>): string[] {
+  const steps = new Set([...checks.flatMap(({ cures }) => cures), ...conclusion.nextSteps, ...notes]);
+  const previews = [...steps].filter((step) => step.includes('zkd znode restore'));
+  for (const step of previews) expect(step).toMatch(/candidate.* --lost-writes --dry-run/);
+  return previews;
+}
+
+const confirm = (preview = ''): string => `${preview.replace('--lost-writes --dry-run', '--lost-writes')} --yes`;
+
+it('two projects with the same paths follow every step, and no value changes', { timeout: 900_000 }, async () => {
+  const users = [
+    await ComposeUser.start(ensembles.name(), withNamedSnapshots()),
+    await ComposeUser.start(ensembles.name(), withNamedSnapshots()),
+  ];
+  /** The last value of each path, which each project writes with its own name. */
+  const ledger = new Map<string, string>();
+  const write = async (verb: string, path: string, value: string): Promise<void> => {
+    for (const user of users) await user.zkd(`znode ${verb} ${path} ${user.name}-${value}`);
+    ledger.set(path, value);
+  };
+  for (const path of ['/untouched', '/lost-once', '/lost-twice', '/rewritten']) await write('create', path, 'snapshot');
+  for (const user of users) {
+    // A server writes a snapshot at its start.
+    await user.compose('restart --timeout 0');
+    await user.up();
+  }
+  for (const path of ['/lost-once', '/lost-twice', '/rewritten']) await write('set', path, 'first');
+  await write('create', '/created-again', 'first');
+  await recreate(...users);
+  await write('set', '/lost-twice', 'second');
+  await recreate(...users);
+  await write('set', '/rewritten', 'live');
+  await write('create', '/created-again', 'live');
+
+  for (const user of users) {
+    const report = await user.askDoctor([10]);
+    const previews = listPreviews(report);
+    const outputs: string[] = [];
+    for (const step of previews.flatMap((preview) => [preview, confirm(preview)]))
+      outputs.push(await user.follow(step).catch(String));
+    expect(outputs.join(), "the other project's logs").toContain('do not continue this snapshot');
+    await user.follow(report.checks.find(({ id }) => id === 'persistence')?.cures.at(-1));
+    await user.up();
+    expect((await user.askDoctor()).checks.find(({ id }) => id === 'persistence')?.status).toBe('pass');
+    for (const [path, value] of ledger) expect(await user.zkd(`znode get ${path}`), path).toBe(`${user.name}-${value}`);
+  }
 });
 
-it('replaced logs are reported although the members have started one after another', { timeout: 600_000 }, async () => {
+it('members that have started one after another get a warning with previews', { timeout: 600_000 }, async () => {
   const ids = [1, 2, 3];
   const ZOO_SERVERS = ids.map((id) => `server.${id}=zk${id}:2888:3888;2181`).join(' ');
   const members = ids.map(
@@ -92,58 +103,45 @@ it('replaced logs are reported although the members have started one after anoth
   await sleep(4000);
   await user.up();
 
-  const { conclusion } = await user.askDoctor([10]);
-  expect(conclusion.causes[0]).toContain(' /lost');
-  await user.follow(`${conclusion.nextSteps.find((step) => step.includes('znode restore'))} --yes`);
+  const report = await user.askDoctor();
+  expect(report.conclusion.causes[0]).toContain('Writes may be missing');
+  await user.follow(confirm(listPreviews(report)[0]));
   await user.zkd('znode get /lost');
-  expect((await user.askDoctor()).conclusion.causes).toEqual([]);
 });
 
-it('replaced logs are reported although damage hides their znodes', { timeout: 600_000 }, async () => {
-  const zk = { ...officialService(), volumes: ['data:/data'] };
-  const user = await ComposeUser.start(ensembles.name(), { services: { zk }, volumes: { data: {} } });
-  await user.zkd('znode create /damaged');
-  await user.zkd('znode create /behind');
-  const volumes = await user.listVolumes();
-  const damage = `at=$(grep -abo /damaged "$0" | cut -d: -f1); printf X | dd of="$0" bs=1 seek="$at" conv=notrunc`;
-  await docker('exec', `${user.name}-zk-1`, 'sh', '-ec', damage, '/datalog/version-2/log.1');
-  await user.compose('down --timeout 0');
-  await sleep(MIN_VOLUME_AGE_MS);
+it('a lost ACL is restored, and a lost delete is only listed', { timeout: 600_000 }, async () => {
+  const user = await ComposeUser.start(ensembles.name(), withNamedSnapshots());
+  await user.zkd('znode create /app/deleted --parents');
+  await user.compose('restart --timeout 0');
+  await user.up();
+  await user.zkd('znode rm /app/deleted');
+  await user.zkd('znode acl set /app world:anyone:cdra --yes');
+  await recreate(user);
+
+  const [preview] = listPreviews(await user.askDoctor([10]));
+  expect(await user.follow(confirm(preview))).toMatch(/deletes nothing:\s+\/app\/deleted/);
+  expect(await user.zkd('znode acl get /app')).not.toContain('cdrwa');
+  await user.zkd('znode stat /app/deleted');
+});
+
+it('replaced logs with the cluster id that a broker needs are found by that id', { timeout: 600_000 }, async () => {
+  const name = ensembles.name();
+  const user = await ComposeUser.start(name, withNamedSnapshots());
+  // The times of files have whole seconds, and the logs must be later than the first start.
+  await sleep(2000);
+  await user.zkd(`znode create /cluster/id '{"id":"${name}"}' --parents`);
+  await recreate(user);
+  await user.zkd(`znode create /cluster/id '{"id":"new"}' --parents`);
+  const error = `java.lang.RuntimeException: Invalid cluster.id in: meta.properties. Expected new, but read ${name}`;
+  user.file.services['kafka'] = broker(error, 'exit 1');
   await user.up();
 
   const { checks } = await user.askDoctor([10]);
-  const steps = checks.flatMap(({ cures }) => cures);
-  const restore = steps.find((step) => volumes.some((volume) => step.includes(`--from-volume ${volume}`)));
-  await expect(user.follow(restore)).rejects.toThrow('log.1 is damaged');
-});
-
-it('a lost delete and a lost ACL are reported until they are repeated', { timeout: 600_000 }, async () => {
-  const name = ensembles.name();
-  const zk = { ...officialService(), volumes: ['data:/data'] };
-  const user = await ComposeUser.start(name, { services: { zk }, volumes: { data: {} } });
-  await user.zkd(`znode create /${name}/deleted --parents`);
-  // A server writes a snapshot at its start.
-  await user.compose('restart --timeout 0');
-  await user.up();
-  const repeatChanges = async (): Promise<void> => {
-    await user.zkd(`znode rm /${name}/deleted`);
-    await user.zkd(`znode acl set /${name} world:anyone:cdra --yes`);
-  };
-  await repeatChanges();
-  const volumes = await user.listVolumes();
-  await user.compose('down --timeout 0');
-  await sleep(MIN_VOLUME_AGE_MS);
-  await user.up();
-
-  const { conclusion, checks } = await user.askDoctor();
-  expect(conclusion.state).toBe('degraded');
-  expect(conclusion.causes[0]).toContain(`deleted znodes exist again: /${name}/deleted`);
-  expect(conclusion.causes[0]).toContain(`outdated ACL: /${name}`);
-  const restores = checks.flatMap(({ cures }) => cures).filter((step) => step.includes('znode restore'));
-  expect(restores.filter((step) => volumes.some((volume) => step.includes(volume)))).toEqual([]);
-
-  await repeatChanges();
-  expect((await user.askDoctor()).conclusion.causes).toEqual([]);
+  await user.follow(`${checks.find(({ id }) => id === 'earlier-data')?.cures.at(-1)} --yes`);
+  expect(await user.zkd('znode get /cluster/id')).toContain(name);
+  const after = (await user.askDoctor([10])).checks;
+  expect(after.find(({ id }) => id === 'applications')?.message).toContain('has the right one now');
+  expect(after.map(({ id }) => id)).not.toContain('earlier-data');
 });
 
 it('the znodes that brokers have failed to create are looked up', { timeout: 600_000 }, async () => {

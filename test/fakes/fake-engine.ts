@@ -17,6 +17,7 @@ import { FakeExec } from './fake-exec.js';
 import type { FakeCommand } from './fake-exec.js';
 import { FakeFileSystem, addFile, emptyTree } from './fake-files.js';
 import type { FakeTree } from './fake-files.js';
+import { isAnonymousVolume } from '../../src/engine/container-state.js';
 import { createFakeShell, isServerShell } from './fake-shell.js';
 
 /** An image as a test describes it. */
@@ -101,6 +102,8 @@ export class FakeEngine implements port.Engine {
    * command of a server's shell.
    */
   onAttach: ((container: FakeContainer, options: port.AttachedExecOptions) => FakeCommand | undefined) | undefined;
+  /** Returns the exit code of an `mv` that fails. By default it renames the file, without a call of `onExec`. */
+  onMv: ((options: port.ExecOptions) => number | undefined) | undefined;
   /** All commands that were attached to, in order. */
   readonly attached: FakeExec[] = [];
   /**
@@ -402,6 +405,7 @@ export class FakeEngine implements port.Engine {
       for (const name of container.volumes.values()) {
         if (
           options.anonymousVolumes === true &&
+          container.spec.mounts?.some(({ volume }) => volume === name) !== true &&
           this.#volumes.get(name)?.anonymous === true &&
           this.#users(name).length === 0
         )
@@ -433,7 +437,16 @@ export class FakeEngine implements port.Engine {
   readSpec(id: string): Promise<port.ContainerSpec> {
     return this.#call('readSpec', [id], `inspect container "${id}"`, () => {
       const { spec, image } = this.#get(id);
-      return { ...spec, env: { ...image.env, ...spec.env }, labels: { ...image.labels, ...spec.labels } };
+      // Like Docker's adapter, this does not name an anonymous volume, even if the container has mounted it by name.
+      const mounts = spec.mounts?.map(({ volume, ...mount }) =>
+        volume === undefined || isAnonymousVolume(volume) ? mount : { ...mount, volume },
+      );
+      return {
+        ...spec,
+        ...(mounts && { mounts }),
+        env: { ...image.env, ...spec.env },
+        labels: { ...image.labels, ...spec.labels },
+      };
     });
   }
 
@@ -539,6 +552,12 @@ export class FakeEngine implements port.Engine {
     for (const [path, content] of await this.readFiles(id, root)) yield { path, content: Readable.from([content]) };
   }
 
+  async *listEntries(id: string, folder: string): ReturnType<port.Engine['listEntries']> {
+    yield* await this.#call('listEntries', [id, folder], `read ${folder} in container "${id}"`, () =>
+      this.#get(id).files.entries(folder),
+    );
+  }
+
   hasFile(id: string, folder: string, prefix: string): Promise<boolean> {
     return this.#call('hasFile', [id, folder], `read ${folder} in container "${id}"`, () =>
       [...this.#get(id).files.files(folder)].some(
@@ -568,11 +587,12 @@ export class FakeEngine implements port.Engine {
       `run ${options.command[0] ?? 'nothing'} in container "${id}"`,
       async () => {
         const container = this.#getForExec(id);
+        const isMv = options.command[0] === 'mv';
         const result = {
           exitCode: 0,
           stdout: Buffer.alloc(0),
           stderr: Buffer.alloc(0),
-          ...(await this.onExec?.(container, options)),
+          ...(isMv ? { exitCode: this.#runMv(container, options) } : await this.onExec?.(container, options)),
         };
         // Really delete the files, so that later reads are consistent with the successful `rm`.
         if (options.command[0] === 'rm' && result.exitCode === 0)
@@ -597,6 +617,24 @@ export class FakeEngine implements port.Engine {
         return exec;
       },
     );
+  }
+
+  async attachOutput(id: string, signal: AbortSignal): Promise<AsyncIterable<port.OutputChunk>> {
+    const container = await this.#call('attachOutput', [id], `read the output of container "${id}"`, () =>
+      this.#get(id),
+    );
+    const read = async function* (this: FakeEngine): AsyncGenerator<port.OutputChunk, void, undefined> {
+      for (let next = 0; !signal.aborted;) {
+        const entry = container.log[next];
+        if (entry) {
+          next++;
+          yield { stream: entry.stream, data: Buffer.from(`${entry.line}\n`) };
+        } else if (container.finishedAt === null && this.#containers.has(container.id))
+          await this.#waitForChange(signal);
+        else return;
+      }
+    };
+    return read.call(this);
   }
 
   async *logs(id: string, options: port.LogOptions = {}): AsyncGenerator<port.LogLine, void, undefined> {
@@ -838,6 +876,13 @@ export class FakeEngine implements port.Engine {
       if (error instanceof EngineApiError) throw toZkdError(error, { action, endpoint: this.endpoint });
       throw error;
     }
+  }
+
+  #runMv({ files }: FakeContainer, options: port.ExecOptions): number {
+    const [, , from, to] = options.command;
+    const exitCode = this.onMv?.(options);
+    if (exitCode !== undefined) return exitCode;
+    return from !== undefined && to !== undefined && files.rename(from, to) ? 0 : 1;
   }
 
   #newContainer(spec: port.ContainerSpec, image: port.ImageSummary & FakeImage): FakeContainer {

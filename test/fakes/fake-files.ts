@@ -4,7 +4,7 @@
  * Paths are absolute and resolved; a directory is an entry without content.
  */
 import { posix } from 'node:path';
-import type { FileEntry } from '../../src/engine/engine.js';
+import type { FileEntry, FolderEntry } from '../../src/engine/engine.js';
 
 /** One file or directory; its path is the key it is kept under. */
 export interface FakeFile {
@@ -32,6 +32,9 @@ export function emptyTree(): FakeTree {
 /** When the entries of each tree were changed. Each change takes a millisecond. */
 const changeTimes = new WeakMap<FakeTree, Map<string, number>>();
 
+/** When each entry was written, in Unix milliseconds. The files of an image are as old as can be. */
+const writeTimes = new WeakMap<FakeFile, number>();
+
 /** The file system of a container: its own tree, with volumes mounted over it. */
 export class FakeFileSystem {
   readonly #own: FakeTree;
@@ -52,7 +55,7 @@ export class FakeFileSystem {
   }
 
   /** Writes one entry. Returns false if its parent is missing or is a file. */
-  put(entry: FileEntry): boolean {
+  put(entry: FileEntry, modifiedAtMs = Date.now()): boolean {
     const parent = this.get(posix.dirname(posix.resolve('/', entry.path)));
     if (parent === undefined || parent.content !== undefined) return false;
     const { tree, key } = this.#locate(entry.path);
@@ -60,7 +63,17 @@ export class FakeFileSystem {
     const isNew = !tree.has(key);
     if (isNew) touch(tree, posix.dirname(key));
     if (isNew || content !== undefined) touch(tree, key);
-    tree.set(key, { mode, uid, gid, ...(content !== undefined && { content: Buffer.from(content) }) });
+    const file = { mode, uid, gid, ...(content !== undefined && { content: Buffer.from(content) }) };
+    tree.set(key, file);
+    writeTimes.set(file, modifiedAtMs);
+    return true;
+  }
+
+  /** Renames a file. Returns false if it does not exist. */
+  rename(from: string, to: string): boolean {
+    const file = this.get(from);
+    if (!file || !this.put({ ...file, path: to })) return false;
+    this.delete(from);
     return true;
   }
 
@@ -76,15 +89,28 @@ export class FakeFileSystem {
 
   /** Regular files at or below a path, by absolute path. */
   files(path: string): Map<string, Buffer> {
+    return new Map([...this.#walk(path)].flatMap(([absolute, { content }]) => (content ? [[absolute, content]] : [])));
+  }
+
+  entries(folder: string): FolderEntry[] {
+    const below = [...this.#walk(folder)].filter(([path]) => path !== folder);
+    return below.map(([path, file]) => ({
+      path,
+      isDirectory: file.content === undefined,
+      sizeBytes: file.content?.length ?? 0,
+      modifiedAtMs: writeTimes.get(file) ?? 0,
+    }));
+  }
+
+  #walk(path: string): Map<string, FakeFile> {
     const root = posix.resolve('/', path);
     const isBelow = (candidate: string): boolean =>
       candidate === root || root === '/' || candidate.startsWith(`${root}/`);
-    const found = new Map<string, Buffer>();
+    const found = new Map<string, FakeFile>();
     for (const [mount, tree] of [['/', this.#own] as const, ...this.#mounted]) {
-      for (const [key, { content }] of tree) {
-        const absolute = posix.join(mount, key);
-        if (content !== undefined && isBelow(absolute) && this.#locate(absolute).tree === tree)
-          found.set(absolute, content);
+      for (const [key, file] of tree) {
+        const absolute = posix.resolve(mount, `.${key}`);
+        if (isBelow(absolute) && this.#locate(absolute).tree === tree) found.set(absolute, file);
       }
     }
     return found;

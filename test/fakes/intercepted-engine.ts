@@ -24,7 +24,7 @@ export function interceptEngine(engine: Engine, interceptor: Interceptor): Engin
       const value: unknown = Reflect.get(target, property, target);
       if (typeof value !== 'function' || typeof property !== 'string') return value;
       const method = value.bind(target) as (...args: unknown[]) => unknown;
-      if (['logs', 'events', 'streamFiles', 'close'].includes(property)) return method;
+      if (['logs', 'events', 'streamFiles', 'listEntries', 'close'].includes(property)) return method;
       return async (...args: unknown[]): Promise<unknown> => {
         index += 1;
         await interceptor({ index, method: isListing(property, args) ? 'listRunningFiles' : property, args });

@@ -85,7 +85,7 @@ async function alignFirstStarts(volumes: readonly string[]): Promise<void> {
 describe('a broker in a compose project gets all its messages back', { timeout: 1_200_000 }, () => {
   it('if it dials localhost', async () => {
     const { user, broker, expectAllMessages, waitForLine } = await startShop(1, '/kafka');
-    expect((await user.askDoctor()).conclusion).toMatchObject({ state: 'healthy', nextSteps: [] });
+    expect((await user.askDoctor()).conclusion).toMatchObject({ state: 'healthy', causes: [] });
     broker.environment.KAFKA_ZOOKEEPER_CONNECT = 'localhost:12181/kafka';
     await user.compose('up --detach --timeout 120');
     await waitForLine('Connection refused');

@@ -29,6 +29,20 @@ beforeAll(async () => {
   );
 });
 
+it('down --volumes exits with 9 while a host that has lost the image keeps its data', async () => {
+  const findData = () => succeed("find $(docker info -f '{{.DockerRootDir}}')/volumes -name myid", 'host2');
+  await succeed(`zkd cluster up kept --swarm --yes --size 2 --heap 64m --image ${IMAGE} && zkd cluster down kept`);
+  await see(`docker image rm --force $(docker image inspect -f '{{.Id}}' ${IMAGE})`, 'Deleted', 'host2');
+  expect(await hosts.run('host1', 'zkd cluster down kept --volumes')).toMatchObject({
+    exitCode: 9,
+    all: expect.stringContaining('data on host host2') as string,
+  });
+  expect(await findData()).not.toBe('');
+  await hosts.load('host2', IMAGE);
+  await succeed('zkd cluster down kept --volumes');
+  expect(await findData()).toBe('');
+});
+
 it('a host uses an image that was loaded by hand, or pulls it with the login of the user', async () => {
   await serveRegistry('host1');
   await see('echo example | docker login -u team --password-stdin 127.0.0.1:5000', 'Succeeded');

@@ -8,7 +8,7 @@ export function describeRaisedVersions(report: VersionReport, verb: 'Would raise
   const largest = findLargest(report, 'raised');
   if (!largest) return [];
   return [
-    `${verb} the version of ${formatNodeCount(report.raised)}, because the application relies on it: ` +
+    `${verb} the version of ${formatNodeCount(report.raised)}, because the application or a later restore relies on it: ` +
       `that of "${largest.path}" from ${largest.found} to ${largest.expected}. ` +
       `In total, that writes ${describeCost(report.logBytes.raised)}`,
   ];

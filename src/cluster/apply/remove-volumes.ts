@@ -1,7 +1,8 @@
 /** Removes the volumes of some or all members. Only volumes with the ensemble's labels are removed. */
 import type { Engine } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
-import type { ObservedEnsemble } from '../observe/observe.js';
+import { VOLUME_KINDS } from '../model/names.js';
+import { volumeKey, type ObservedEnsemble } from '../observe/observe.js';
 import { removeVolumeAfterAccess } from '../observe/files/volume-access.js';
 import { placementOf } from '../placement/placement-of.js';
 
@@ -21,6 +22,12 @@ export function chooseVolumes(observed: ObservedEnsemble, ids: readonly number[]
   return { volumeNames: volumeNames.sort(), hasData, isLast: isLast && hasData };
 }
 
+/** Returns the volumes of the members whose first start has not happened. */
+function listUnusedVolumes({ members, volumes }: ObservedEnsemble): string[] {
+  const unstarted = [...members.values()].filter(({ container }) => container.state === 'created');
+  return unstarted.flatMap(({ id }) => VOLUME_KINDS.flatMap((kind) => volumes.get(volumeKey(id, kind))?.name ?? []));
+}
+
 export async function removeVolumes(
   observed: ObservedEnsemble,
   ids: readonly number[] | undefined,
@@ -30,9 +37,10 @@ export async function removeVolumes(
   const { record } = observed;
   // The secrets are removed first. After a kill, the same command needs the record in the volumes' labels to find them.
   if (record && isLast) await placementOf(engine, record.settings).removeSecrets?.(record);
+  const unused = listUnusedVolumes(observed);
   const outcomes = await Promise.all(
     volumeNames.map((name) =>
-      removeVolumeAfterAccess(engine, observed.name, name).then(
+      removeVolumeAfterAccess(engine, observed.name, name, { hasData: !unused.includes(name) }).then(
         () => ({ name, error: null }),
         (error: unknown) => ({ name, error: messageOf(error) }),
       ),

@@ -17,7 +17,7 @@ export async function gatherPreparation(
   request: UpRequest,
   observed: ObservedEnsemble,
   context: ActionContext,
-  { mayBeIdle = false } = {},
+  { mayBeIdle = false, verifiesAll = false } = {},
 ): Promise<Preparation> {
   if (request.mode === 'run') return { removals: [] };
   const { dryRun, acceptDataLoss, fromMember, fromBranch, isRecoveryDue = false, timeoutMs } = request;
@@ -28,7 +28,7 @@ export async function gatherPreparation(
     return { partition, removals: [] };
   }
   // Without `mayCreate`, a dry run misses the emptied volumes of a member that has no container.
-  const options = { isThorough: acceptDataLoss, mayCreate: !dryRun || acceptDataLoss, mayBeIdle };
+  const options = { isThorough: acceptDataLoss, mayCreate: !dryRun || acceptDataLoss, mayBeIdle, verifiesAll };
   const data = await checkMemberData(observed, context, options);
   const isRequested = acceptDataLoss && (data.needsRecovery || isRecoveryDue || fromMember !== undefined);
   const inMemory = await findDataInMemory(request, data, context);

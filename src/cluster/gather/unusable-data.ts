@@ -20,19 +20,21 @@ interface CheckOptions {
   readonly mayCreate?: boolean;
   /** Whether the command may turn out to change nothing. See {@link checkProgressIfDue}. */
   readonly mayBeIdle?: boolean;
+  /** See {@link checkProgress}. */
+  readonly verifiesAll?: boolean;
 }
 
 /** Compares the members' files with how far the data is recorded to have advanced. */
 export async function checkMemberData(
   observed: ObservedEnsemble,
   { engine, probe, signal }: ActionContext,
-  { isThorough = false, mayCreate = false, mayBeIdle = false }: CheckOptions = {},
+  { isThorough = false, mayCreate = false, mayBeIdle = false, verifiesAll = false }: CheckOptions = {},
 ): Promise<DataCheck> {
   const readView = mayBeIdle ? viewMembersOnce : viewMembers;
   const probed = await readView(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
   const [view, running, emptied] = await Promise.all([
     isThorough ? gatherEvidence(engine, probed) : probed,
-    mayBeIdle ? checkProgressIfDue(engine, probed) : checkProgress(engine, probed),
+    mayBeIdle ? checkProgressIfDue(engine, probed) : checkProgress(engine, probed, { verifiesAll }),
     findEmptiedMembers(engine, probed, mayCreate),
   ]);
   return evaluateData({ view, running, emptied }, isThorough);

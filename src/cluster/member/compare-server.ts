@@ -10,7 +10,7 @@ import {
   type AccessRequirement,
   type ServerProperties,
 } from './access-requirements.js';
-import { staticSettings } from './zoo-cfg.js';
+import { DEFAULT_KEPT_SNAPSHOTS, staticSettings } from './zoo-cfg.js';
 
 export interface ExternalServerSettings {
   readonly zooCfg: ReadonlyMap<string, string>;
@@ -128,6 +128,8 @@ function compareKey(key: string, source: ServerProperties, target: Settings): Se
   const zooCfg = staticSettings({ ...target, internalPort: 0 }, '');
   const current = zooCfg.get(key) ?? valueOfSetting(target, key) ?? WRITTEN_DEFAULTS[key];
   if (!value || value === current || (key === WHITELIST_KEY && allowsWords(current ?? '', value))) return undefined;
+  // The images write this default of ZooKeeper, and nobody depends on a shorter history.
+  if (key === 'autopurge.snapRetainCount' && value === '3' && current === DEFAULT_KEPT_SNAPSHOTS) return undefined;
   const entry = `${key}=${value}`;
   if (MANUAL_KEY.test(key) || !PLAIN_VALUE.test(value) || !isValidInput('set', entry)) return { text: key, flags: [] };
   const isCurrentShown = current !== undefined && key !== WHITELIST_KEY;

@@ -89,6 +89,8 @@ const tlsSettings = ({ step }: Security, port: number): Readonly<Record<string, 
 });
 
 export const DEFAULT_SYNC_LIMIT = '5';
+/** Each start writes a snapshot and purges, so with ZooKeeper's three, a few restarts would end the history. */
+export const DEFAULT_KEPT_SNAPSHOTS = '10';
 
 /** Returns the static settings that zkd manages, in the order in which they are written. */
 export function staticSettings(settings: ServerSettings, credential: string): ReadonlyMap<string, string> {
@@ -98,7 +100,7 @@ export function staticSettings(settings: ServerSettings, credential: string): Re
     ['tickTime', String(settings.tickTimeMs)],
     ['initLimit', '10'],
     ['syncLimit', DEFAULT_SYNC_LIMIT],
-    ['autopurge.snapRetainCount', '3'],
+    ['autopurge.snapRetainCount', DEFAULT_KEPT_SNAPSHOTS],
     ['autopurge.purgeInterval', '1'],
     // All clients on a host share the network gateway's address, so a limit per address would apply to all of them
     // together.

@@ -11,6 +11,9 @@ export const onlyInMemoryError = (name: string, ids: readonly number[], suggesti
     details: { cluster: name, unsaved: ids },
   });
 
+export const mayStopMembers = ({ stages }: UpPlan): boolean =>
+  stages[0].plan.operations.some((operation) => 'position' in operation) || stages.length > 1;
+
 /**
  * Rejects a plan that would replace members before the data in their memory is saved. Without a quorum, that data is
  * saved only after all other stages.
@@ -23,9 +26,7 @@ export function refuseUnsavedRoll(
   if (recovery) return;
   const handled = [...unsaved, ...removals].map(({ id }) => id);
   const ids = (running?.unsaved ?? []).map(({ id }) => id).filter((id) => !handled.includes(id));
-  const [{ plan: first }] = plan.stages;
-  const isReplacing = first.operations.some((operation) => 'position' in operation) || plan.stages.length > 1;
-  if (ids.length === 0 || !isReplacing) return;
+  if (ids.length === 0 || !mayStopMembers(plan)) return;
   throw onlyInMemoryError(name, ids, [
     'Start the other members, and save the data first:',
     cmd`zkd cluster start ${name}`,

@@ -10,6 +10,8 @@ export interface CallerOptions {
   readonly announcesConsequences?: boolean;
   /** Whether the rebuild is an attempt to save data that is only in memory. Its caller handles a rejection. */
   readonly isSavingData?: boolean;
+  /** Whether it finishes a rescue or a restore, which no check of the files may reject. */
+  readonly isRecovering?: boolean;
   /** Whether `user add` writes a user's files. The members' certificates must then include the addresses in them. */
   readonly writesUserFiles?: boolean;
 }

@@ -15,6 +15,7 @@ import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
 import { memberFlag } from '../../cli/flags/cluster/member.js';
 import { withoutVariables } from '../../cli/flags/common/without-variable.js';
+import { setExitCode } from '../../cli/exit-code.js';
 import type { Failure } from '../../cli/failure.js';
 import { clusterOrServersArgument } from '../../cli/flags/target/cluster.js';
 import { readBackupOperands, suggestBackupFile, type BackupOperands } from '../../cli/input/backup-operands.js';
@@ -41,7 +42,13 @@ interface SubjectFlags extends EngineFlagValues {
 }
 
 export default class ClusterBackup extends ClusterCommand<BackupResult> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied', 'refused'];
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'zookeeper-unavailable',
+    'partial',
+    'denied',
+    'refused',
+  ];
   static override changes = true;
   static override changesOnlyFiles = true;
   static override summary = 'Back up an ensemble to a file.';
@@ -100,9 +107,10 @@ A single argument is the FILE if it is not a valid name, or if a flag selects th
     const { file } = readBackupOperands(args, this.invocation);
     this.#checkArguments(file, flags);
     const subject = await this.#findSubject(flags);
+    const onUnfinishedCheck = (): void => this.#reportUnfinishedCheck();
     const plan = await planBackup(
       { subject, file: file === '-' ? null : file, folder: flags.dir, keep: flags.keep },
-      { signal: this.interruption(), writeStdout: (chunk) => this.output.writeFile(chunk) },
+      { signal: this.interruption(), writeStdout: (chunk) => this.output.writeFile(chunk), onUnfinishedCheck },
     );
     const outcome = await this.execute(plan);
     const tookMs = Math.round(performance.now() - startedAt);
@@ -162,6 +170,11 @@ A single argument is the FILE if it is not a valid name, or if a flag selects th
       throw new ZkdError('usage', 'A backup cannot be written to stdout with --json: pass a FILE');
     if (this.context.stdout.isTTY === true)
       throw new ZkdError('usage', 'A backup cannot be written to a terminal: pass a FILE, or redirect stdout');
+  }
+
+  #reportUnfinishedCheck(): void {
+    this.output.printError('The backup was written, but its verification could not finish');
+    setExitCode('partial');
   }
 
   #warnAboutLoss({ backup: { cluster, unacceptedLoss }, suspectedLoss }: BackupResult): void {

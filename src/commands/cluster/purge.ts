@@ -44,7 +44,7 @@ Works on running and stopped members. A member whose old files may be needed for
   static override flags = {
     keep: custom<number>({
       helpValue: 'N',
-      summary: 'Number of snapshots that each member keeps, at least 2. Default: autopurge.snapRetainCount, or 3.',
+      summary: 'Number of snapshots that each member keeps, at least 2. Default: its autopurge.snapRetainCount.',
       parse: async (input) => parseWholeNumber(input, '--keep', MIN_KEPT_SNAPSHOTS, 1_000_000),
     })(),
     ...dryRunFlag,

@@ -29,7 +29,9 @@ An ensemble with only one or two voting members is unavailable meanwhile.`;
   static override args = explicitClusterArgument;
   static override flags = {
     ...membersFlag,
-    force: boolean({ summary: 'Restart even if this loses the quorum, and do not wait for the other members first.' }),
+    force: boolean({
+      summary: 'Restart even if this loses the quorum or writes, and do not wait for the others first.',
+    }),
     ...timeoutFlag({ default: '60s' }),
     ...advanced({ ...ignoredYesFlag, ...verboseFlag }),
   };

@@ -3,6 +3,7 @@ import {
   findDeletion,
   isUnclear,
   planChangeUndo,
+  planLostWritesRestore,
   planTreeRestore,
   planUndo,
   type TreeRestoreContext,
@@ -24,6 +25,7 @@ import {
   unconfirmedUndoError,
 } from '../../cli/hints/undo-errors.js';
 import { ownerOfChange } from '../../cli/render/history.js';
+import { warnAboutOmissions } from '../../cli/render/lost-writes.js';
 import {
   deletionDocument,
   describeDeletedTrees,
@@ -42,7 +44,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { LookupContext, Owner, Owners } from '../../servers/sessions/index.js';
-import type { Difference } from '../../znodes/index.js';
+import type { Difference, Omissions } from '../../znodes/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 
 interface RestoreResult extends RestoreOutcome {
@@ -55,11 +57,14 @@ interface RestoreResult extends RestoreOutcome {
   readonly deletion?: DeletionDocument;
   /** Present only with `--changed`. */
   readonly change?: ChangeDocument;
+  /** Present only with `--lost-writes`. */
+  readonly lostWrites?: Omissions;
 }
 
 interface FlagValues extends RestoreFlagValues {
   readonly deleted: boolean;
   readonly changed: boolean;
+  readonly 'lost-writes': boolean;
   readonly before?: LogPoint;
   readonly since?: LogPoint;
   readonly until?: LogPoint;
@@ -130,6 +135,11 @@ Ephemeral znodes are not restored. Run the steps that it prints for Kafka, Solr 
         summary: 'Restore only PATH itself, and none of the znodes below it.',
         exclusive: ['deleted', 'changed', 'prune'],
       }),
+      'lost-writes': boolean({
+        summary:
+          'Write only what the logs have changed, and only where a znode is still as in the snapshot. Deletes nothing.',
+        exclusive: ['deleted', 'changed', 'before', 'prune', 'no-recursive'],
+      }),
       'accept-data-loss': boolean({ summary: 'Use the intact part of damaged files.' }),
       ...counterFlags,
     }),
@@ -166,6 +176,7 @@ Ephemeral znodes are not restored. Run the steps that it prints for Kafka, Solr 
         openEngine: () => this.engine(),
         trackComparison: () => showNodeProgress(progress, `compare ${path}`),
       };
+      if (flags['lost-writes']) return this.#restoreLostWrites(request, flags, context);
       if (flags.deleted) return this.#undoDeletion(request, flags, context);
       if (flags.changed && before && 'zxid' in before) return this.#undoChange(request, before.zxid, flags, context);
       const plan = await planTreeRestore({ ...request, isRootOnly: flags['no-recursive'] }, context);
@@ -228,6 +239,24 @@ Ephemeral znodes are not restored. Run the steps that it prints for Kafka, Solr 
     return this.#report(plan, outcome, { change: changeDocument(plan) });
   }
 
+  async #restoreLostWrites(
+    request: RestoreRequest,
+    flags: FlagValues,
+    context: TreeRestoreContext,
+  ): Promise<RestoreResult> {
+    const plan = await planLostWritesRestore(request, context);
+    const { omissions } = plan;
+    const explain = (): void => {
+      for (const warning of warnAboutOmissions(omissions)) this.#printWarning(warning);
+    };
+    // Otherwise, an existing parent would hand out the sequence numbers of the lost children again.
+    const keepsCounters = flags['keep-counters'] ?? true;
+    const outcome = await this.executePlan(request, plan, { ...flags, 'keep-counters': keepsCounters }, { explain });
+    const unreadableCount = omissions.kept.filter(({ reason }) => reason === 'unreadable').length;
+    if (unreadableCount > 0) this.reportShortfall(`${formatNodeCount(unreadableCount)} could not be compared`);
+    return this.#report(plan, outcome, { lostWrites: omissions });
+  }
+
   /** Who has deleted the znodes is only additional information, so a failed lookup does not affect the result. */
   async #readOwners({ session }: TreeRestoreContext): Promise<Owners | undefined> {
     const ignore = (): void => undefined;
@@ -255,7 +284,7 @@ Ephemeral znodes are not restored. Run the steps that it prints for Kafka, Solr 
   async #report(
     { zxid, different, resetVersions }: TreeRestorePlan,
     outcome: RestoreOutcome,
-    undone: Pick<RestoreResult, 'deletion' | 'change'> = {},
+    undone: Pick<RestoreResult, 'deletion' | 'change' | 'lostWrites'> = {},
   ): Promise<RestoreResult> {
     const { versions, followUps } = outcome;
     const lowCount = resetVersions.count + versions.overLimit + versions.failed;
@@ -276,11 +305,13 @@ function parseUntil({ deleted, changed, before, until }: FlagValues): bigint | u
 }
 
 function checkFlags(
-  { deleted, changed, before, since, prune, yes }: FlagValues,
+  { deleted, changed, before, since, prune, yes, 'lost-writes': lostWrites }: FlagValues,
   restore: RestoreArguments,
   isDryRun: boolean,
 ): void {
   const { path, fileFlags } = restore;
+  if (lostWrites && fileFlags.length === 0)
+    throw new ZkdError('usage', '--lost-writes requires --from-volume, --from-dir or --from-container');
   if (changed && !(before && 'zxid' in before))
     throw new ZkdError('usage', '--changed requires --before ZXID', {
       suggestions: [advice`To find the zxid: ${cmd`zkd znode history ${path} --recursive ${fileFlags}`}`],

@@ -2,7 +2,7 @@
 import { retryWhile, waitUntil } from '../../runtime/async/retry-until.js';
 import { findOwnContainerId } from '../../runtime/process/own-container.js';
 import type { ContainerCalls, ContainerDetails, RestartPolicy } from '../containers.js';
-import { toContainerDetails, toContainerSummary } from './containers.js';
+import { toContainerDetails, toContainerSummary, type InspectedContainer } from './containers.js';
 import { toCreateBody } from './create-body.js';
 import { isApiError, isUpdateRace } from './errors.js';
 import type { DockerLink } from './link.js';
@@ -15,6 +15,7 @@ import type { DockerClient } from './client.js';
 const REMOVAL_WAIT = { timeoutMs: 60_000, intervalMs: 100 };
 /** How long to retry an update while the engine has not yet noticed that the container's process has exited. */
 const UPDATE_RETRY = { timeoutMs: 5000, intervalMs: 20 };
+const DEFAULT_STOP_TIMEOUT_S = 10;
 
 const toTimeoutQuery = ({ timeoutMs }: { readonly timeoutMs: number }) => ({ t: Math.ceil(timeoutMs / 1000) });
 
@@ -33,8 +34,8 @@ export const containerCalls = (link: DockerLink): ContainerCalls => ({
     ),
 
   restartContainer: (id, options) =>
-    link.execute(`restart container "${id}"`, (docker) =>
-      docker.getContainer(id).restart(options && toTimeoutQuery(options)),
+    link.execute(`restart container "${id}"`, async (docker) =>
+      docker.getContainer(id).restart(options ? toTimeoutQuery(options) : await readDefaultTimeout(docker, id)),
     ),
 
   killContainer: (id, signal) =>
@@ -76,6 +77,13 @@ export const containerCalls = (link: DockerLink): ContainerCalls => ({
       (await docker.listContainers({ all: true, filters: formatFilters(labels) })).map(toContainerSummary),
     ),
 });
+
+/** Without a timeout, Docker applies the container's own, while podman's restart kills the container at once. */
+async function readDefaultTimeout(docker: DockerClient, id: string): Promise<{ readonly t: number } | undefined> {
+  if (!docker.isPodman) return undefined;
+  const { Config: config } = (await docker.getContainer(id).inspect()) as InspectedContainer;
+  return { t: config.StopTimeout ?? DEFAULT_STOP_TIMEOUT_S };
+}
 
 /** Removes a container. If another client is already removing it, waits until it is gone. */
 async function removeContainer(

@@ -1,9 +1,11 @@
 /** The Docker engine calls for the files, commands and log of a container. */
+import { addAbortSignal, type Duplex } from 'node:stream';
 import type { ContainerIoCalls } from '../container-io.js';
 import { startAttachedExec } from './attached-exec.js';
 import { runExec } from './exec.js';
 import * as files from './files.js';
 import type { DockerLink } from './link.js';
+import { readFrames } from './streams.js';
 
 const describeRead = (id: string, path: string): string => `read ${path} in container "${id}"`;
 const describeWrite = (id: string): string => `write files into container "${id}"`;
@@ -26,6 +28,8 @@ export const containerIoCalls = (link: DockerLink): ContainerIoCalls => ({
   readFiles: (id, path) => link.attempt(describeRead(id, path), (docker) => files.readFiles(docker, id, path)),
   streamFiles: (id, path) =>
     link.stream(describeRead(id, path), undefined, async (docker) => files.streamFiles(docker, id, path)),
+  listEntries: (id, path) =>
+    link.stream(describeRead(id, path), undefined, async (docker) => files.listEntries(docker, id, path)),
   hasFile: (id, path, prefix) =>
     link.attempt(describeRead(id, path), (docker) => files.hasFile(docker, id, path, prefix)),
   listProcesses: (id) =>
@@ -39,6 +43,15 @@ export const containerIoCalls = (link: DockerLink): ContainerIoCalls => ({
     return link.attempt(action, (docker) =>
       startAttachedExec(docker, id, options, { action, endpoint: link.endpoint }),
     );
+  },
+  async attachOutput(id, signal) {
+    const action = `read the output of container "${id}"`;
+    const options = { stream: true, stdout: true, stderr: true, hijack: true };
+    const connection = (await link.attempt(action, (docker) => docker.getContainer(id).attach(options))) as Duplex;
+    // The error reaches whoever reads the output. Without a listener, it would crash the process.
+    connection.on('error', () => undefined);
+    addAbortSignal(signal, connection);
+    return link.stream(action, signal, async () => readFrames(connection as AsyncIterable<Buffer>));
   },
   logs: (id, options = {}) =>
     link.stream(`read the log of container "${id}"`, options.signal, (docker) =>

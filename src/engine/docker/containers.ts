@@ -24,7 +24,7 @@ interface Endpoint {
   readonly IPAMConfig?: Nullable<{ IPv4Address?: string; IPv6Address?: string }>;
 }
 type Networks = Nullable<Record<string, Endpoint>>;
-type Mounts = Nullable<readonly { Type?: string; Name?: string; Destination: string }[]>;
+type Mounts = Nullable<readonly { Type?: string; Name?: string; Source?: string; Destination: string }[]>;
 
 /** An entry of `GET /containers/json`. */
 export interface ListedContainer {
@@ -68,6 +68,8 @@ export interface InspectedContainer {
     readonly WorkingDir?: string;
     readonly Tty?: boolean;
     readonly StopSignal?: string;
+    /** In seconds. */
+    readonly StopTimeout?: Nullable<number>;
     readonly Healthcheck?: Nullable<HealthCheckConfig>;
     readonly ExposedPorts?: Nullable<Record<string, unknown>>;
     /** podman 4 reports a string. */
@@ -81,6 +83,7 @@ export interface InspectedContainer {
     readonly NetworkMode?: string;
     readonly PidMode?: string;
     readonly AutoRemove?: boolean;
+    readonly Mounts?: Nullable<readonly { Target: string; VolumeOptions?: Nullable<{ Subpath?: string }> }[]>;
     readonly Tmpfs?: Nullable<Record<string, string>>;
   };
   readonly NetworkSettings: { readonly Ports?: PortMap; readonly Networks?: Networks };
@@ -134,6 +137,15 @@ function listTmpfsMounts({ HostConfig: host, Mounts: mounts }: InspectedContaine
   return [...Object.keys(host.Tmpfs ?? {}), ...listed];
 }
 
+/** The engine reports the subpath of a volume only with the requested mounts. */
+function listMountSources({ HostConfig: host, Mounts: mounts }: InspectedContainer): Record<string, string> {
+  const entries = (mounts ?? []).map(({ Destination, Name, Source }): [string, string] => {
+    const requested = host.Mounts?.find(({ Target }) => Target === Destination);
+    return [Destination, [Name || Source, requested?.VolumeOptions?.Subpath].filter(Boolean).join('/')];
+  });
+  return Object.fromEntries(entries.filter(([, source]) => source !== ''));
+}
+
 /** Converts an inspected container. */
 export function toContainerDetails(inspected: InspectedContainer): ContainerDetails {
   const { State: state, Config: config, HostConfig: host, NetworkSettings: net } = inspected;
@@ -176,6 +188,7 @@ export function toContainerDetails(inspected: InspectedContainer): ContainerDeta
     hasOwnPidNamespace: !host.PidMode,
     autoRemove: host.AutoRemove,
     bindMounts: inspected.Mounts?.filter(({ Type }) => Type === 'bind').map(({ Destination }) => Destination),
+    mountSources: listMountSources(inspected),
     tmpfsMounts: listTmpfsMounts(inspected),
     workingFolder: config.WorkingDir || undefined,
     entrypoint: config.Entrypoint ? [config.Entrypoint].flat() : undefined,

@@ -76,7 +76,7 @@ const MESSAGE_PATTERNS: readonly (readonly [RegExp, EngineErrorReason])[] = [
   [/network .* is ambiguous/i, 'network-ambiguous'],
   [/pool overlaps|non-overlapping|fully subnetted|overlapping IPv[46]|conflicts with network/i, 'subnet-taken'],
   [/has active endpoints|network \S+ is in use by task/i, 'network-in-use'],
-  [/volume is in use/i, 'volume-in-use'],
+  [/volume is in use|volume \S+ is being used by/i, 'volume-in-use'],
   [
     /name .* is (?:already in use by|in use: container)|name conflicts with an existing object|(?:secret|config) \S+ already exists|network (?:with name .* already exists|name .* already used)/i,
     'name-taken',

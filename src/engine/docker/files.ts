@@ -8,7 +8,7 @@ import { Readable } from 'node:stream';
 import { ZkdError } from '../../errors.js';
 import { retryWhile } from '../../runtime/async/retry-until.js';
 import { readTar } from '../../runtime/streams/tar.js';
-import type { StreamedFile } from '../container-io.js';
+import type { FolderEntry, StreamedFile } from '../container-io.js';
 import { hasEntry, groupByExistingDirectory, packArchive, unpackArchive, type ArchivedFile } from './archive.js';
 import type { DockerClient } from './client.js';
 import { EngineApiError, isApiError } from './errors.js';
@@ -158,6 +158,26 @@ export async function* streamFiles(docker: DockerClient, id: string, path: strin
   try {
     for await (const { name, type, content } of readTar(response))
       if (type === 'file') yield { path: posix.join(posix.dirname(pathQuery(path).path), name), content };
+  } finally {
+    response.destroy();
+  }
+}
+
+export async function* listEntries(docker: DockerClient, id: string, folder: string): AsyncGenerator<FolderEntry> {
+  // With the trailing slash, the engine follows a symbolic link.
+  const response = await openArchive(docker, 'getArchive', id, `${folder}/`);
+  if (response === undefined) return;
+  // The first entry is the folder itself. Its name depends on the engine, and starts the names of the others.
+  let root: string | undefined;
+  try {
+    for await (const { name, type, size, mtime } of readTar(response)) {
+      const isDirectory = type === 'directory';
+      const archived = posix.resolve('/', name);
+      root ??= isDirectory ? archived : '/';
+      if (archived === root) continue;
+      const path = posix.join(folder, posix.relative(root, archived));
+      yield { path, isDirectory, sizeBytes: size, modifiedAtMs: mtime.getTime() };
+    }
   } finally {
     response.destroy();
   }

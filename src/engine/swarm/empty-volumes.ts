@@ -8,9 +8,9 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { VolumeLocation } from './swarm-volumes.js';
 import type { Services } from './services.js';
 import type { SwarmHost } from './placement.js';
-import { ignoreError, markHandled } from '../../runtime/ignore-error.js';
+import { logIgnoredError, markHandled } from '../../runtime/ignore-error.js';
 
-type VolumeToEmpty = VolumeLocation & { readonly name: string };
+type VolumeToEmpty = VolumeLocation & { readonly name: string; readonly hasData: boolean };
 
 interface Batch {
   readonly volumes: VolumeToEmpty[];
@@ -76,18 +76,20 @@ export class VolumeEmptier {
       Placement: { Constraints: [`node.id==${host.id}`] },
     };
     const job = { name: 'zkd-remove-data', template, timeoutMs: REMOVAL_TIMEOUT_MS };
-    const result = await this.#services.jobs.run(job, { onlyErrors: true }).catch(
-      // This assumes that nobody has removed the image from the host.
-      ignoreError('A host without the image has never run the container, so it has no data', {
-        only: (error) => hasReason(error, 'no-such-image'),
-      }),
-    );
+    const result = await this.#services.jobs.run(job, { onlyErrors: true }).catch((error: unknown) => {
+      if (!hasReason(error, 'no-such-image')) throw error;
+      if (volumes.some(({ hasData }) => hasData)) throw missingImageError(host.name, template.ContainerSpec.Image);
+      logIgnoredError('A host that has never run the container has no data', error);
+    });
     if (!result) return;
     const { exitCode, stderr } = result;
     if (exitCode !== 0)
       throw new ZkdError('failure', `Cannot remove the data of the volumes: ${stderr.toString('utf8').trim()}`);
   }
 }
+
+const missingImageError = (name: string, image: string): ZkdError =>
+  new ZkdError('failure', `Cannot remove the data on host ${name} until that host has the image ${image}`);
 
 const hostUnavailableError = (name: string, reason: string): ZkdError =>
   new ZkdError('failure', `Cannot remove the data on host ${name}, which is ${reason}`, {

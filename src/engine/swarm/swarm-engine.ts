@@ -86,6 +86,9 @@ function withSwarmContainers(services: Services, local: LocalEngine): Partial<Lo
         await remove();
       }
     },
+    async *listEntries(id, folder) {
+      yield* local.listEntries(await toLocalId(id), folder);
+    },
     async *streamFiles(id, path) {
       yield* local.streamFiles(await toLocalId(id), path);
     },
@@ -104,11 +107,11 @@ function withSwarmVolumes(services: Services, local: LocalEngine): VolumeCalls {
           .filter(({ name }) => filter.names?.includes(name) ?? true)
           .map(({ name, labels, createdAt }) => ({ name, labels, createdAt })),
       ),
-    async removeVolume(name) {
+    async removeVolume(name, { hasData = false } = {}) {
       const entries = await services.ifManager(() => volumes.list());
       const entry = entries?.find((volume) => volume.name === name);
       if (!entry) return local.removeVolume(name);
-      if (entry.data) await emptier.empty({ ...entry.data, name });
+      if (entry.data) await emptier.empty({ ...entry.data, name, hasData });
       await volumes.unregister(entry);
     },
   };

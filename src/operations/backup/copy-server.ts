@@ -61,6 +61,8 @@ export interface CopyRequest {
   readonly write: BackupWriter;
   /** Whether the writer can start over. If it can, and one server's files are unusable, the next server is copied. */
   readonly isRepeatable?: boolean;
+  /** Is called for a complete backup whose temporary server has started, but could not finish loading it. */
+  readonly onUnfinishedCheck?: () => void;
 }
 
 interface Sources<Source extends BackupSource> {
@@ -117,7 +119,7 @@ const isCausedByServer = (error: unknown): error is ZkdError =>
 async function copyServer(
   name: string,
   opened: OpenedSource,
-  { createdAt, write }: CopyRequest,
+  { createdAt, write, onUnfinishedCheck }: CopyRequest,
   { observer, signal, defer }: ReadContext & Scope,
 ): Promise<BackupManifest> {
   const stepName = `copy the data of ${name}`;
@@ -126,6 +128,7 @@ async function copyServer(
   const files = withProgress(opened.files, signal, (note) => observer.update(stepName, note));
   const copy = new DataCopy(files, opened.inspector);
   let manifest: BackupManifest | undefined;
+  let loaded: LoadResult | undefined;
   async function* archive(): AsyncGenerator<Uint8Array, void, undefined> {
     try {
       for await (const bytes of copy.parts(opened.since)) {
@@ -141,9 +144,7 @@ async function copyServer(
     observer.end(stepName, 'done');
     const { hasDisputedDigests } = opened;
     const expected = { zxid: copy.zxid, heapBytes: opened.chooseHeap(copy), hasDisputedDigests };
-    const loaded = await verifier
-      ?.load(expected, observer)
-      .catch((error: unknown) => skipIfOutOfMemory(error, expected));
+    loaded = await verifier?.load(expected, observer).catch((error: unknown) => skipIfOutOfMemory(error, expected));
     const facts = await opened.describe(copy, loaded);
     const content = formatManifest({ createdAt, ...facts, ...describeCopy(copy) });
     manifest = parseManifest(content, name);
@@ -152,6 +153,7 @@ async function copyServer(
   observer.start(stepName);
   await write(gzip(archive()));
   if (!manifest) throw new ZkdError('failure', 'The backup is incomplete: its output was closed early');
+  if (loaded && 'check' in loaded) onUnfinishedCheck?.();
   return manifest;
 }
 

@@ -8,7 +8,7 @@ import { createIgnoredFolder } from '../../runtime/folders.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { backupName, checkBackupFile, unconfirmedBackupName, writeBackupFile } from './backup-file.js';
 import type { BackupSubject, PreparedBackup } from './backup-subject.js';
-import type { BackupWriter } from './copy-server.js';
+import type { BackupWriter, CopyRequest } from './copy-server.js';
 import type { BackupManifest } from '../data/index.js';
 import {
   applyRetention,
@@ -31,7 +31,7 @@ interface BackupOptions {
   readonly keep: number | undefined;
 }
 
-interface BackupContext {
+interface BackupContext extends Pick<CopyRequest, 'onUnfinishedCheck'> {
   readonly signal: AbortSignal;
   /** Resolves to false if the reader has closed stdout. */
   readonly writeStdout: (chunk: Uint8Array) => Promise<boolean>;
@@ -113,7 +113,12 @@ async function writeBackup(
     }
   };
   const isRepeatable = await canWriteAgain(file);
-  const backup = await prepared.backUp({ createdAt, write, isRepeatable });
+  const backup = await prepared.backUp({
+    createdAt,
+    write,
+    isRepeatable,
+    onUnfinishedCheck: context.onUnfinishedCheck,
+  });
   return { sizeBytes, backup };
 }
 

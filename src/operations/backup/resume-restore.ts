@@ -116,7 +116,7 @@ async function startAllMembers(
   const { dryRun, replace, acceptDataLoss } = request;
   const up = { ...UP_WITH_STORED_SETTINGS, ...toUpRequest(request, plan), explicitSettings: {}, wait: true, dryRun };
   try {
-    return await bringUp(up, context);
+    return await bringUp({ ...up, caller: { isRecovering: true } }, context);
   } catch (error) {
     if (!replace || !acceptDataLoss || context.signal.aborted) throw error;
     context.observer.warn(`The interrupted restore cannot be finished: ${messageOf(error)}`);

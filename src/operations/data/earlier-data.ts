@@ -3,13 +3,12 @@ import type { Engine } from '../../engine/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
-import { isFirstTransaction } from '../../zookeeper/files/index.js';
-import { loadData, type DataVisitor, type LoadedState } from './load-data.js';
-import { readTransactionLogs } from './read-logs.js';
-import { sourceOf, type DataSource } from './sources/data-source.js';
+import { loadData, type DataVisitor } from './load-data.js';
+import { haveOneHistory } from './one-history.js';
+import { sourceOf } from './sources/data-source.js';
 import { hasLogs, hasSnapshots, ROUNDING_MS, standsAlone, startedTogether } from './sources/list-data-folders.js';
 import { withOpenVolumes, type OpenFolder, type VolumeReading } from './sources/open-volumes.js';
-import { listUserContainers, selectUnusedVolumes, type UnusedFolder } from './sources/search-engine.js';
+import { listOlderVolumes, type UnusedFolder } from './sources/search-engine.js';
 
 /** A snapshot and logs that load without a gap. They can be those of two members of one ensemble. */
 export interface EarlierData<Visitor> {
@@ -34,8 +33,6 @@ interface SearchRequest<Visitor> extends VolumeReading {
   readonly containers: readonly string[];
   /** When their current data began. */
   readonly beforeMs: number;
-  /** The volumes whose logs continue the snapshots that the servers still have. */
-  readonly excluded: readonly string[];
   readonly maxCandidates: number;
   readonly createVisitor: () => Visitor;
   /** Returns whether this data makes all older data irrelevant. */
@@ -50,14 +47,9 @@ export async function searchEarlierData<Visitor extends DataVisitor>(
   engine: Engine,
   request: SearchRequest<Visitor>,
 ): Promise<EarlierDataSearch<Visitor>> {
-  const [containers, allVolumes] = await Promise.all([listUserContainers(engine), engine.listVolumes({})]);
-  const own = containers.filter(({ name }) => request.containers.includes(name));
-  const earlier = allVolumes.filter(({ createdAt }) => !(Date.parse(createdAt) > request.beforeMs + ROUNDING_MS));
-  const unused = selectUnusedVolumes(earlier, containers, own)
-    .map(({ name }) => name)
-    .filter((name) => !request.excluded.includes(name));
+  const { own, unused } = await listOlderVolumes(engine, request.containers, request.beforeMs);
   if (!own[0] || unused.length === 0) return { found: [], isCutShort: false };
-  const volumes = unused.slice(0, VOLUMES_PER_CANDIDATE * request.maxCandidates);
+  const volumes = unused.slice(0, VOLUMES_PER_CANDIDATE * request.maxCandidates).map(({ name }) => name);
   const search = await withOpenVolumes(engine, { ...request, server: own[0], volumes }, (folders, signal) => {
     const earlierFolders = folders.filter(({ writtenAtMs }) => writtenAtMs <= request.beforeMs);
     return loadCandidates(earlierFolders, { ...request, signal });
@@ -113,15 +105,4 @@ async function loadCandidate<Visitor extends DataVisitor>(
     if (data || signal.aborted) return data;
   }
   return undefined;
-}
-
-/** Returns whether the logs agree with the snapshot. Those of another ensemble have its zxids at other times. */
-async function haveOneHistory(source: DataSource, { lastModification }: LoadedState): Promise<boolean> {
-  if (!lastModification) return true;
-  for await (const { transactions } of readTransactionLogs(source, lastModification.zxid - 1n)) {
-    const [first] = transactions;
-    if (first?.zxid === lastModification.zxid) return first.timeMs === lastModification.timeMs;
-    if (first) return first.timeMs >= lastModification.timeMs && !isFirstTransaction(first.zxid);
-  }
-  return false;
 }

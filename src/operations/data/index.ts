@@ -61,7 +61,7 @@ export {
   type LiveOrigin,
   type OpenedData,
 } from './sources/open-data.js';
-export { readLoggedChanges, type ChangeOrigin } from './logged-changes.js';
+export { haveOneHistory } from './one-history.js';
 export { searchEarlierData, type EarlierData } from './earlier-data.js';
 export {
   hasLogs,
@@ -72,6 +72,8 @@ export {
   type FolderContent,
 } from './sources/list-data-folders.js';
 export {
+  listOlderFolders,
+  listUserContainers,
   searchEngine,
   type FoundData,
   type MountedFolder,

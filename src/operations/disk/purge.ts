@@ -1,6 +1,7 @@
 /** `purge`: removes the old snapshots and transaction logs of an ensemble that zkd manages. */
 import type { ActionContext } from '../../action-context.js';
 import {
+  DEFAULT_KEPT_SNAPSHOTS,
   findPurgeObstacles,
   listMemberVolumes,
   refreshAfterPurge,
@@ -62,7 +63,8 @@ interface Candidate {
 export async function planPurge(request: PurgeRequest, context: ActionContext): Promise<ChangePlan<PurgeResult>> {
   const { name } = request;
   const { record, members } = await listMemberVolumes(context.engine, name);
-  const keep = request.keep ?? parseRetainCount(valueOfSetting(record.settings, RETAIN_COUNT_KEY));
+  const keep =
+    request.keep ?? parseRetainCount(valueOfSetting(record.settings, RETAIN_COUNT_KEY) ?? DEFAULT_KEPT_SNAPSHOTS);
   const candidates = await step(context, "verify the members' snapshots", async () => {
     const planned = await settleAll(members.map((member) => toCandidate(member, keep, context)));
     return withObstacles(name, planned, context);

@@ -1,7 +1,7 @@
 /** `df`: measures the snapshots, the transaction logs and the disks of each server. Changes nothing. */
 import { posix } from 'node:path';
 import type { ActionContext } from '../../action-context.js';
-import { listMemberVolumes, valueOfSetting } from '../../cluster/index.js';
+import { DEFAULT_KEPT_SNAPSHOTS, listMemberVolumes, valueOfSetting } from '../../cluster/index.js';
 import { loadServerInspector, type Connection, type InspectorOptions } from '../../servers/connection/index.js';
 import { ZkdError } from '../../errors.js';
 import { settleAll } from '../../runtime/async/settle-all.js';
@@ -75,7 +75,7 @@ export async function measureMembers(
   context: Pick<ActionContext, 'engine' | 'signal'>,
 ): Promise<DiskUsage> {
   const { record, members } = await listMemberVolumes(context.engine, name);
-  const keep = parseRetainCount(valueOfSetting(record.settings, RETAIN_COUNT_KEY));
+  const keep = parseRetainCount(valueOfSetting(record.settings, RETAIN_COUNT_KEY) ?? DEFAULT_KEPT_SNAPSHOTS);
   const usages = members.map(async (member): Promise<MemberUsage> => {
     const measuring = withMemberShell(member, context, (shell) => measure(shell, MEMBER_FOLDERS, keep));
     return { id: member.id, address: null, ...(await orUnknown(measuring, context.signal)) };

@@ -13,6 +13,7 @@ import * as identity from './checks/identity.js';
 import { checkLog, checkSavedLogs } from './checks/log.js';
 import * as machine from './checks/machine.js';
 import { withMissingData } from './checks/missing-data.js';
+import { checkMounts } from './checks/mounts.js';
 import * as performance from './checks/performance.js';
 import { checkPersistence } from './checks/persistence.js';
 import { checkPods } from './checks/pods.js';
@@ -27,6 +28,8 @@ import { checkEarlierData } from './project/check-earlier-data.js';
 import type { CheckId } from './ids.js';
 
 const CHECKS: Readonly<Record<Exclude<CheckId, 'client-log'>, Check | OptionalCheck>> = {
+  // It comes first, so that it can explain the other findings about files, and withhold their advice.
+  mounts: checkMounts,
   quorum: checkQuorum,
   pods: checkPods,
   containers: checkContainers,

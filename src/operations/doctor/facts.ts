@@ -4,6 +4,7 @@ import type { Advice, Suggestion } from '../../runtime/text/suggestion.js';
 import type { ReplacedClaims, Unavailable } from '../../servers/access/index.js';
 import type { Membership } from '../../zookeeper/index.js';
 import type { ClientProblem, ProjectLogs } from '../../servers/client-log/index.js';
+import type { UnusedFolder } from '../data/index.js';
 import type { EarlierDataFacts } from './project/tree-outline.js';
 import type { ServerFacts } from './server-facts.js';
 
@@ -65,19 +66,17 @@ export interface ClaimedZnode {
   readonly owner?: string;
 }
 
-/** A change that a replaced transaction log has, but the live tree does not. */
-export interface LostChange {
-  /** `hidden` means that the ACL of the znode has prevented the comparison. */
-  readonly kind: 'write' | 'delete' | 'acl' | 'hidden';
-  readonly path: string;
-  /** The volume of that log. */
-  readonly volume: string;
+/** The files of one server. Both are the same folder if that has both, or logs that need no snapshot. */
+export interface DataSet<Folder> {
+  readonly snapshots: Folder;
+  readonly logs: Folder | undefined;
 }
 
-export interface LostZnodes {
-  readonly changes: readonly LostChange[];
-  /** The volumes whose logs were not read to their end, and may have more lost changes. */
-  readonly unreadVolumes: readonly string[];
+/** Servers whose data has begun lately, while unused volumes have older data. */
+export interface NewData {
+  readonly sinceMs: number;
+  /** The newest comes first. Only their age relates them to the servers. */
+  readonly candidates: readonly DataSet<UnusedFolder>[];
 }
 
 export interface Facts {
@@ -106,11 +105,10 @@ export interface Facts {
   readonly replacedClaims?: ReplacedClaims | Unavailable;
   /** The other containers of the selected compose project. */
   readonly project?: ProjectLogs;
-  /** Set if the unused volumes were searched, because the data is new or a client misses some. */
+  /** Set if the unused volumes were searched, because a client misses data that identifies them. */
   readonly earlierData?: EarlierDataFacts;
+  readonly newData?: NewData;
   readonly claims?: ReadonlyMap<ClientProblem, ClaimedZnode>;
-  /** Undefined unless replaced transaction logs were compared with the live tree. */
-  readonly lostZnodes?: LostZnodes;
   readonly tree?: TreeFacts;
   /** Whether the walk through the tree was requested, but has failed. */
   readonly isTreeUnreadable?: boolean;

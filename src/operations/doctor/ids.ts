@@ -3,6 +3,7 @@ import type { LogFinding } from '../../servers/server-log/index.js';
 
 /** The ids of the checks must not change, because scripts rely on them. */
 export type CheckId =
+  | 'mounts'
   | 'quorum'
   | 'pods'
   | 'containers'

@@ -10,16 +10,11 @@ import {
   type UnusedFolder,
 } from '../data/index.js';
 import { findOutageFault } from './checks/log.js';
+import type { DataSet } from './facts.js';
 import { hasEmptyTree, isAvailable, setupOf } from './members.js';
 import type { ServerFacts } from './server-facts.js';
 
 const PORT_TAKEN = /port is already allocated|address already in use/i;
-
-/** The files of one server. Both are the same folder if that has both, or logs that need no snapshot. */
-export interface DataSet<Folder> {
-  readonly snapshots: Folder;
-  readonly logs: Folder | undefined;
-}
 
 /** Uses the log, because the files of a stopped container may be too large to be read in time. */
 const isMissingSnapshots = (server: ServerFacts): boolean => findOutageFault(server)?.kind === 'snapshots-missing';

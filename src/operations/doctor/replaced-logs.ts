@@ -1,4 +1,5 @@
-/** Decides whether the servers have started without their transaction logs, and which old volumes have those. Pure. */
+/** Decides whether the servers have started without their transaction logs, and which volumes may have those. Pure. */
+import { compare } from '../../runtime/compare.js';
 import { isAnonymousVolume } from '../../servers/access/index.js';
 import { snapshotsIn, zxidIn } from '../../zookeeper/files/index.js';
 import { counterOf, epochOf, quorumOf } from '../../zookeeper/index.js';
@@ -26,7 +27,7 @@ import { setupOf } from './members.js';
 const MIN_SYNC_MS = 2000;
 
 /** A container that has got the snapshots of an earlier one, but a new volume for its logs. */
-export interface Replacement extends NewMember {
+interface Replacement extends NewMember {
   readonly createdAtMs: number;
   /** When a server first started on the volume of the snapshots, and on that of the logs. */
   readonly dataSinceMs: number;
@@ -37,9 +38,20 @@ export interface Replacement extends NewMember {
 export function findReplacements(servers: readonly ServerFacts[]): Replacement[] {
   const voters = servers.filter(({ isVoter }) => isVoter);
   const replacements = voters.flatMap((server) => findReplacement(server) ?? []);
-  if (replacements.length < voters.length || hasSyncedWithOldMember(replacements)) return [];
-  // A purge removes the traces of a sync, and the logs that show which znodes were deleted on purpose.
-  return isSimultaneous(replacements) || replacements.every(hasAllItsLogs) ? replacements : [];
+  return replacements.length < voters.length ? [] : replacements;
+}
+
+/**
+ * Whether the new containers have got the data from an old one. `no-trace` means that their files show no such sync,
+ * which a sync of idle members may not leave either.
+ */
+type Sync = 'impossible' | 'no-trace' | 'likely';
+
+export function findSync(replacements: readonly Replacement[]): Sync {
+  if (hasSyncedWithOldMember(replacements)) return 'likely';
+  if (isSimultaneous(replacements)) return 'impossible';
+  // A purge removes the traces of a sync, and the snapshot that the old logs continue.
+  return replacements.every(hasAllItsLogs) ? 'no-trace' : 'likely';
 }
 
 function findReplacement(server: ServerFacts): Replacement | undefined {
@@ -82,45 +94,46 @@ function hasOwnSnapshots(logs: UnusedFolder, unused: readonly UnusedFolder[]): b
 
 /**
  * Selects the volumes with logs that were in use only between the first start on these snapshots and the start of the
- * new container, the newest first. Later logs that have snapshots of their own are those of another server.
+ * new container. Later logs that have snapshots of their own are those of another server.
  */
-export function selectPredecessors(
-  found: FoundData,
-  { server, dataSinceMs, startedAtMs }: Replacement,
-): UnusedFolder[] {
+function selectPredecessors({ server, dataSinceMs, startedAtMs }: Replacement): UnusedFolder[] {
+  const found = server.foundData;
+  if (!found) return [];
   const isForeign = (logs: UnusedFolder): boolean =>
     logs.startedAtMs > dataSinceMs + ROUNDING_MS && hasOwnSnapshots(logs, found.unused);
   return listCandidates(found, server)
     .filter((folder) => folder.subfolder === '/' && hasLogs(folder) && !isForeign(folder))
-    .filter((logs) => logs.startedAtMs >= dataSinceMs - ROUNDING_MS && logs.writtenAtMs <= startedAtMs)
-    .sort((a, b) => b.startedAtMs - a.startedAtMs);
+    .filter((logs) => logs.startedAtMs >= dataSinceMs - ROUNDING_MS && logs.writtenAtMs <= startedAtMs);
 }
 
-/** The servers that have lost their logs. The files of the first have the whole tree. */
 export interface LostLogs {
-  readonly first: ServerFacts;
+  /** The servers that have started without their logs. */
   readonly affected: readonly ServerFacts[];
-  /** The volumes with the old logs of all members, the oldest first. */
-  readonly volumes: readonly string[];
+  /** When the first of them did. */
+  readonly sinceMs: number;
+  readonly sync: Sync;
+  /** The volumes that may have the old logs, the newest first. Only their age relates them to the servers. */
+  readonly candidates: readonly UnusedFolder[];
   /** Whether the search for those volumes has failed or ended early, so that there may be others. */
   readonly isCutShort: boolean;
 }
 
 /** One member at a time gets the data from the others, so writes are lost only if a quorum has lost its logs. */
 export function findLostLogs({ servers, voters }: Facts): LostLogs | undefined {
-  const unsearched = findReplacements(servers)
-    .map(({ server }) => server)
-    .filter(({ foundData }) => !foundData || foundData.isCutShort);
-  const affected = servers.filter((server) => server.orphanedLogs !== undefined || unsearched.includes(server));
-  const [first] = affected;
-  if (!first || affected.length < quorumOf(voters)) return undefined;
-  return { first, affected, volumes: first.orphanedLogs?.toReversed() ?? [], isCutShort: unsearched.length > 0 };
-}
-
-/** Returns the zxid of the snapshot that the old logs continue, or 0 if that is unknown. */
-export function findContinuedZxid({ first, affected }: LostLogs): bigint {
-  const name = findSupersededSnapshot(first, affected) ?? snapshotsIn(listFileNames(first))[0];
-  return name === undefined ? 0n : zxidIn(name);
+  const replacements = findReplacements(servers);
+  if (replacements.length < quorumOf(voters)) return undefined;
+  const affected = replacements.map(({ server }) => server);
+  const candidates = new Map(replacements.flatMap(selectPredecessors).map((logs) => [logs.volume, logs]));
+  const sync = findSync(replacements);
+  // A member that was not checked may have kept its logs.
+  const isUnsure = sync === 'impossible' && affected.length < voters;
+  return {
+    affected,
+    sinceMs: Math.min(...replacements.map(({ startedAtMs }) => startedAtMs)),
+    sync: isUnsure ? 'no-trace' : sync,
+    candidates: [...candidates.values()].sort((a, b) => b.writtenAtMs - a.writtenAtMs),
+    isCutShort: affected.some(({ foundData }) => !foundData || foundData.isCutShort),
+  };
 }
 
 /** Returns the zxid at which a server's history on its new logs starts. For a member, that is the start of an epoch. */
@@ -132,28 +145,25 @@ function findNewStart(server: ServerFacts): bigint | undefined {
   return mode === 'standalone' ? first : first - counterOf(first);
 }
 
-/**
- * Returns the name of the snapshot that the old logs continue, if the server has written a newer one since. A restore
- * would start from the newer one, which lacks the lost writes. `affected` are all servers that have lost their logs.
- * With a `volume`, it also skips the snapshots of the containers between that one and the current one.
- */
-export function findSupersededSnapshot(
-  server: ServerFacts,
-  affected: readonly ServerFacts[],
-  volume?: string,
-): string | undefined {
-  const starts = affected.flatMap((member) => findNewStart(member) ?? []);
-  const lastEpoch = findLastEpoch(server, volume) ?? Infinity;
-  const snapshots = snapshotsIn(listFileNames(server));
-  const old = snapshots.filter((name) => starts.every((start) => zxidIn(name) < start));
-  const continued = old.find((name) => epochOf(zxidIn(name)) <= lastEpoch) ?? old[0];
-  return continued === snapshots[0] ? undefined : continued;
+export interface ContinuedSnapshot {
+  readonly server: ServerFacts;
+  /** It is undefined if the files of the server are unknown. */
+  readonly name: string | undefined;
+  /** Whether the server has written a newer one since, which lacks the lost writes. */
+  readonly isSuperseded: boolean;
 }
 
-/** Returns the epoch in which the newest log on a volume starts. The members of later containers have higher ones. */
-function findLastEpoch({ foundData }: ServerFacts, volume: string | undefined): number | undefined {
-  if (!foundData || volume === undefined) return undefined;
-  const folders = [...foundData.unused, ...foundData.mounted];
-  const { newestLog } = folders.find((folder) => folder.volume === volume && hasLogs(folder)) ?? {};
-  return newestLog === undefined ? undefined : epochOf(newestLog);
+/** Returns the snapshot that a candidate's logs would continue. The members have elected the one with the newest. */
+export function findContinuedSnapshot({ affected }: LostLogs, logs: UnusedFolder): ContinuedSnapshot | undefined {
+  const starts = affected.flatMap((member) => findNewStart(member) ?? []);
+  // The members of later containers have higher epochs.
+  const lastEpoch = epochOf(logs.newestLog ?? 0n);
+  const choices = affected.map((server) => {
+    const snapshots = snapshotsIn(listFileNames(server));
+    const old = snapshots.filter((name) => starts.every((start) => zxidIn(name) < start));
+    const name = old.find((each) => epochOf(zxidIn(each)) <= lastEpoch) ?? old[0];
+    return { server, name, isSuperseded: name !== undefined && name !== snapshots[0] };
+  });
+  const zxidOf = ({ name }: ContinuedSnapshot): bigint => (name === undefined ? -1n : zxidIn(name));
+  return choices.sort((a, b) => compare(zxidOf(b), zxidOf(a)))[0];
 }

@@ -5,6 +5,7 @@ import { findOutageCauses } from './causes/outage.js';
 import { SAVE_LOGS } from './checks/ensemble.js';
 import { adaptFixes } from './conclusion/all-servers.js';
 import { conclude, MAX_LINES, type Conclusion, type ServerLabel } from './conclusion/conclude.js';
+import { addNewData } from './conclusion/new-data.js';
 import { describeSavedState } from './conclusion/saved-state.js';
 import { describeLiveState } from './conclusion/state.js';
 import { measureOutage } from './conclusion/outage.js';
@@ -44,7 +45,7 @@ export function createReport(facts: Facts | undefined, logs = NO_LOGS): Report {
   const present = conclude(state, problems, labels, facts?.servers);
   const end = { isOutage: state.outage !== undefined, hasCause: urgent.some(isCause) };
   const conclusion = facts
-    ? addReservation(nameServices(present, facts), checks)
+    ? addNewData(addReservation(nameServices(present, facts), checks), facts, checks)
     : addLastOutage(present, end, logs, labels);
   const pointers = [
     facts && noteEarlierData(facts),

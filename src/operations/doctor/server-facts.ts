@@ -102,6 +102,8 @@ export interface ServerFacts extends Activity {
   readonly startFacts?: StartFacts;
   /** Only read for a stopped container that zkd does not manage. */
   readonly containerStart?: ContainerStartFacts;
+  /** The running containers outside the target that have its image and a volume of its data. Read during an outage. */
+  readonly volumeSharers?: readonly string[];
   /** Only read if the member lists differ. */
   readonly network?: NetworkView;
   readonly runsIn?: ServerAccess['kind'];
@@ -111,8 +113,6 @@ export interface ServerFacts extends Activity {
   readonly files?: FileFacts;
   /** What a search of the engine has found. Only a server that is missing data is searched for. */
   readonly foundData?: FoundData;
-  /** The unused volumes on which earlier containers may have left this server's logs, the newest first. */
-  readonly orphanedLogs?: readonly string[];
   readonly log: LogAnalysis | undefined;
   /** Only measured if a server is slow. */
   readonly cpu?: CpuFacts;

@@ -1,4 +1,5 @@
 /** Relates the data folders of a container to its mounts, and finds those that would not outlive it. Pure. */
+import { posix } from 'node:path';
 import { isWithin } from '../../znodes/index.js';
 import { setupOf } from './members.js';
 import type { ServerFacts } from './server-facts.js';
@@ -11,15 +12,20 @@ export interface FolderStorage {
   /** It is undefined for a folder of the host. */
   readonly volume: string | undefined;
   readonly isAnonymous: boolean;
+  /** Identifies the folder on its engine. It is undefined in the container's own layer. */
+  readonly source: string | undefined;
 }
 
 /** Returns where a container stores a folder. */
 export function findStorage({ runtime }: ServerFacts, folder: string): FolderStorage {
-  const { volumes = {}, bindMounts = [] } = runtime?.container ?? {};
+  const { volumes = {}, bindMounts = [], mountSources = volumes } = runtime?.container ?? {};
   const enclosing = [...Object.keys(volumes), ...bindMounts].filter((path) => isWithin(path, folder));
   const mountPoint = enclosing.sort((a, b) => b.length - a.length)[0];
   const isAnonymous = mountPoint !== undefined && runtime?.anonymousVolumes.includes(mountPoint) === true;
-  return { folder, mountPoint, volume: mountPoint === undefined ? undefined : volumes[mountPoint], isAnonymous };
+  if (mountPoint === undefined) return { folder, mountPoint, volume: undefined, isAnonymous, source: undefined };
+  const root = mountSources[mountPoint];
+  const source = root && posix.join(root, posix.relative(mountPoint, folder));
+  return { folder, mountPoint, volume: volumes[mountPoint], isAnonymous, source };
 }
 
 /** Returns the storage of a container's snapshots and logs, in any state of that container. */

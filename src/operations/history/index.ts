@@ -5,6 +5,7 @@ export { planChangeUndo, type ChangeUndoPlan } from './changes/plan-change-undo.
 export { chooseUndo, isUnclear, type UndoChoice } from './deletions/choose-undo.js';
 export type { Deletion, UndoPoint } from './deletions/deletion-list.js';
 export { History, type HistoryEntry } from './history.js';
+export { planLostWritesRestore } from './plan-lost-writes.js';
 export { readPastTree } from './past-tree.js';
 export {
   checkRestorable,

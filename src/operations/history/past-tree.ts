@@ -41,7 +41,7 @@ class SubtreeVisitor implements DataVisitor {
   readonly settings = new SettingsLog();
 
   constructor(
-    private readonly root: string,
+    readonly root: string,
     scratch: Scratch,
   ) {
     this.changes = new PathSorter(scratch, REPLAY_RULES);
@@ -63,6 +63,27 @@ class SubtreeVisitor implements DataVisitor {
   }
 }
 
+/** Collects a tree with and without the changes of the logs. */
+class TwoStateVisitor implements DataVisitor {
+  readonly snapshot: SubtreeVisitor;
+  readonly logged: SubtreeVisitor;
+  /** The versions that the ACLs had before their first change in the logs. A deletion makes that unknown. */
+  readonly aclVersions = new Map<string, number | undefined>();
+
+  constructor(root: string, scratch: Scratch) {
+    this.snapshot = new SubtreeVisitor(root, scratch);
+    this.logged = new SubtreeVisitor(root, scratch);
+  }
+
+  visit(change: LoggedChange, zxid?: bigint): void {
+    if (zxid === undefined) this.snapshot.visit(change);
+    this.logged.visit(change, zxid);
+    if (this.aclVersions.has(change.path)) return;
+    if (change.type === 'acl') this.aclVersions.set(change.path, change.aclVersion - 1);
+    if (change.type === 'deleted') this.aclVersions.set(change.path, undefined);
+  }
+}
+
 /**
  * Reads the tree at `root`. Rejects with `not-found` if that znode did not exist, or was ephemeral. The records can be
  * read as long as `scratch` is open, even after the source is closed.
@@ -75,7 +96,40 @@ export async function readPastTree(
 ): Promise<PastTree & { readonly zxid: string }> {
   const state = await loadData(source, request, () => new SubtreeVisitor(root, context.scratch), context);
   if (request.before) await followLaterChanges(source, state, request, context);
-  const readNodes = await sortChanges(state.visitor.changes, context);
+  const { tree, rootRecord } = await sortTree(state.visitor, context);
+  const hasPersistentRoot = rootRecord !== undefined && rootRecord.kind !== 'ephemeral';
+  if (!hasPersistentRoot && !request.acceptsAnyRoot) throw missingRootError(root, rootRecord, state);
+  return { ...tree, zxid: formatHex(state.zxid) };
+}
+
+/** Reads the tree at `root` as its snapshot has it, and after the logs. Rejects with `not-found` if neither has it. */
+export async function readLoggedTrees(
+  source: DataSource,
+  root: string,
+  request: LoadRequest,
+  context: ReadContext & { readonly scratch: Scratch },
+): Promise<{ snapshot: PastTree; logged: PastTree & { readonly zxid: string }; state: LoadedState }> {
+  const state = await loadData(source, request, () => new TwoStateVisitor(root, context.scratch), context);
+  const snapshot = await sortTree(state.visitor.snapshot, context, state.visitor.aclVersions);
+  const logged = await sortTree(state.visitor.logged, context);
+  if (!snapshot.rootRecord && !logged.rootRecord) throw missingRootError(root, undefined, state);
+  return { snapshot: snapshot.tree, logged: { ...logged.tree, zxid: formatHex(state.zxid) }, state };
+}
+
+function missingRootError(root: string, record: TreeRecord | undefined, state: LoadedState): ZkdError {
+  const problem = record ? 'was ephemeral' : 'did not exist';
+  return new ZkdError('not-found', `Znode "${root}" ${problem} at ${formatStamp(state)}`, {
+    suggestions: ['Use "znode history" with the same files to see when it was created and deleted'],
+    details: { path: root },
+  });
+}
+
+async function sortTree(
+  { root, changes, settings }: SubtreeVisitor,
+  context: ReadContext,
+  aclVersions?: ReadonlyMap<string, number | undefined>,
+): Promise<{ tree: PastTree; rootRecord: TreeRecord | undefined }> {
+  const readNodes = await sortChanges(changes, context);
   const parents = new Map<string, TreeRecord>();
   let rootRecord: TreeRecord | undefined;
   // The parents sort before the root.
@@ -84,19 +138,12 @@ export async function readPastTree(
     if (isWithin(root, path)) break;
     parents.set(path, record);
   }
-  const hasPersistentRoot = rootRecord !== undefined && rootRecord.kind !== 'ephemeral';
-  if (!hasPersistentRoot && !request.acceptsAnyRoot) {
-    const problem = rootRecord ? 'was ephemeral' : 'did not exist';
-    throw new ZkdError('not-found', `Znode "${root}" ${problem} at ${formatStamp(state)}`, {
-      suggestions: ['Use "znode history" with the same files to see when it was created and deleted'],
-      details: { path: root },
-    });
-  }
   async function* readRecords(): AsyncGenerator<PastRecord, void, undefined> {
     for await (const { path, record, version } of readNodes())
-      if (isWithin(root, path)) yield { ...record, path: relativePath(root, path), version };
+      if (isWithin(root, path))
+        yield { ...record, path: relativePath(root, path), version, aclVersion: aclVersions?.get(path) };
   }
-  return { readRecords, parents, settings: state.visitor.settings.entries, zxid: formatHex(state.zxid) };
+  return { tree: { readRecords, parents, settings: settings.entries }, rootRecord };
 }
 
 /** Records the settings after the restored point, and the counters, so that no sequence number is used twice. */

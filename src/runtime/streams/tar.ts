@@ -27,6 +27,7 @@ export interface TarHeader {
 
 export interface TarEntry extends TarHeader {
   readonly type: string;
+  readonly mtime: Date;
   readonly linkname?: string | null;
   /** The bytes of the entry. Read them either completely or not at all. */
   readonly content: Bytes;

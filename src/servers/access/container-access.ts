@@ -129,6 +129,7 @@ function toRuntime(container: ContainerDetails): ServerRuntime {
       user: container.user,
       volumes,
       bindMounts: container.bindMounts,
+      mountSources: container.mountSources,
       startedAtMs: parseTime(container.startedAt),
       finishedAtMs: parseTime(container.finishedAt),
       createdAtMs: Date.parse(container.createdAt),

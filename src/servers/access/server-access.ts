@@ -93,6 +93,8 @@ export interface ContainerRun {
   readonly volumes?: Readonly<Record<string, string>>;
   /** The paths at which files or folders of the host are mounted. */
   readonly bindMounts?: readonly string[];
+  /** The path on the host, or the name of the volume with any subpath, by mount point. */
+  readonly mountSources?: Readonly<Record<string, string>>;
   readonly startedAtMs: number | undefined;
   readonly createdAtMs?: number;
   /** When the last completed run has ended. */

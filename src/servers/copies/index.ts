@@ -23,6 +23,7 @@ export {
   findElectionLoss,
   findOtherHistories,
   findRestartLoss,
+  isMissingCommittedWrites,
   type QuorumComparison,
   type UnservedWrites,
 } from './losses.js';

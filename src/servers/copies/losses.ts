@@ -2,6 +2,7 @@
 import {
   chooseCopy,
   describeCopy,
+  hasNoData,
   isFirstTransaction,
   isNewBeginning,
   logsSince,
@@ -128,4 +129,23 @@ export function findElectionLoss<S extends Source>(stock: Stock<S>): UnservedWri
     if (writes) return { copy, writes };
   }
   return undefined;
+}
+
+/**
+ * Returns whether a server would start without writes that were committed. After a power cut, one server may be ahead
+ * by proposals that no client has seen acknowledged. Those do not count.
+ */
+export function isMissingCommittedWrites<S extends Source>(
+  stock: Stock<S>,
+  copy: StoredCopy<S>,
+  formsQuorum: (copies: readonly StoredCopy<S>[]) => boolean,
+): boolean {
+  const ahead = stock.copies.filter((other) => other !== copy && stock.findMissingWrites(copy.latest, [other]));
+  if (ahead.length === 0) return false;
+  if (!copy.latest || hasNoData(copy.inventory)) return true;
+  // An empty server may have acknowledged these writes before it lost its files.
+  if (formsQuorum([...ahead, ...stock.copies.filter(({ inventory }) => hasNoData(inventory))])) return true;
+  const { timeline, zxid } = copy.latest;
+  const hasOtherHistory = ahead.some(({ state }) => state && stock.timelines.areUnrelated(state.timeline, timeline));
+  return hasOtherHistory || stock.lineageOf(timeline).wouldLoseWrites(zxid);
 }

@@ -10,6 +10,10 @@ import type { TreeRecord } from './record-format.js';
 export interface PastRecord extends TreeRecord {
   /** The version that the data had, if it is known. A client cannot set it. */
   readonly version?: number;
+  /** Whether the live version has to rise, although the data stays the same. */
+  readonly needsNewVersion?: boolean;
+  /** The version that the ACL had, if it is known. */
+  readonly aclVersion?: number;
 }
 
 export interface PastTree<Node extends PastRecord = PastRecord> {

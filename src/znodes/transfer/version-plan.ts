@@ -36,6 +36,7 @@ export class VersionPlan {
     const node = { path, found, expected: past.version, sizeBytes: past.data.length };
     const installation = this.applications.matchVersioned(path);
     if (installation) this.#candidates.push({ node, installation, isWritten });
+    else if (past.needsNewVersion) this.#addLow({ ...node, expected: found + 1 }, isWritten);
     else if (isWritten) this.#addReset(node);
   }
 

@@ -16,6 +16,7 @@ import {
   world,
 } from '../../support/fixtures/member-disks.js';
 import { runCommand } from '../../support/run-command.js';
+import { createBackupWorld } from '../../support/worlds/backup-world.js';
 import { describeOwners } from '../../support/worlds/process-owners.js';
 
 useMemberDisks();
@@ -36,6 +37,12 @@ describe('cluster purge', () => {
     const options = { env: { ZKD_CONNECT: 'other:2181' } };
     expect(await run('purge', ['--yes'], options)).toMatchObject({ exitCode: 0 });
     expect(listFiles(1)).toEqual(KEPT);
+  });
+
+  it('keeps ten snapshots by default, as the members do', async () => {
+    const { keep } = await runJson<PurgeResult>('purge', '--dry-run');
+    const withDefaults = await runCommand('cluster:purge', ['zk', '--dry-run', '--json'], await createBackupWorld());
+    expect([keep, JSON.parse(withDefaults.stdout)]).toMatchObject([3, { keep: 10 }]);
   });
 
   it('prints no commands for the address of a member, and suggests the name of its ensemble', async () => {

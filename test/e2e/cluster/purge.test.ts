@@ -14,7 +14,16 @@ import {
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
-const SETTINGS = ['--set', 'snapCount=10', '--set', 'autopurge.purgeInterval=0', ...WITHOUT_SYNC, ...SMALL_LOGS];
+const SETTINGS = [
+  '--set',
+  'snapCount=10',
+  '--set',
+  'autopurge.purgeInterval=0',
+  '--set',
+  'autopurge.snapRetainCount=3',
+  ...WITHOUT_SYNC,
+  ...SMALL_LOGS,
+];
 const ZNODES = 60;
 
 it('a purged server restarts with all its data, and a later deletion is still detected', async () => {

@@ -31,6 +31,7 @@ async function openPodman(version: string): Promise<{ engine: Engine; asked: [st
     'GET /volumes': () => [200, { Volumes: [volume('v1', 'settings'), volume('v2', 'data')] }],
     'POST /containers/create': () => [201, { Id: 'c1' }],
     'GET /containers/c1/json': () => [200, inspected],
+    'POST /containers/c1/restart': () => [204, ''],
     'PUT /containers/c1/archive': () => [200, {}],
     'GET /containers/c1/archive': () => [404, { message: 'no such file or directory' }],
     'GET /containers/gone/archive': () => [404, noContainer],
@@ -49,7 +50,7 @@ async function openPodman(version: string): Promise<{ engine: Engine; asked: [st
     Id: 'c1',
     Name: '/c1',
     State: { Status: 'created', StartedAt: '', FinishedAt: '' },
-    Config: {},
+    Config: { StopTimeout: 25 },
     HostConfig: { RestartPolicy: { Name: 'unless-stopped' } },
     NetworkSettings: { Ports: { '80/tcp': [{ HostIp: '127.0.0.1', HostPort: '8080' }] } },
     Mounts: [{ Type: 'volume', Name: 'v1', Destination: '/data' }],
@@ -59,7 +60,8 @@ async function openPodman(version: string): Promise<{ engine: Engine; asked: [st
     const what = `${request.method} ${pathname.replace(/^\/v[\d.]+/, '')}`;
     const answer = async (): Promise<void> => {
       const sent = await text(request);
-      if (request.method === 'POST') asked.push([what, JSON.parse(sent || '{}')]);
+      if (what.endsWith('/restart')) asked.push([what, searchParams.get('t')]);
+      else if (request.method === 'POST') asked.push([what, JSON.parse(sent || '{}')]);
       if (request.method === 'PUT') asked.push([what, searchParams.get('path')]);
       const [status, body] = answers[what]?.() ?? [404, 'Not Found\n'];
       response.writeHead(status, { 'Api-Version': '1.41', 'Libpod-API-Version': version });
@@ -156,4 +158,11 @@ describe('podman', () => {
     const { engine } = await openPodman('4.9.3');
     await expect(engine.setRestartPolicy('c1', 'no')).rejects.toMatchObject({ code: 'failure' });
   });
+});
+
+it("a restart on podman gets the container's own stop timeout, unless the caller has one", async () => {
+  const { engine, asked } = await openPodman('5.4.2');
+  await engine.restartContainer('c1');
+  await engine.restartContainer('c1', { timeoutMs: 2000 });
+  expect(asked.filter(([what]) => what.endsWith('/restart')).map(([, seconds]) => seconds)).toEqual(['25', '2']);
 });

@@ -442,6 +442,13 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(await found(id)).toMatchObject({ state: 'exited' });
       });
 
+      it('yields all its output to a client that has attached before its start', async () => {
+        const id = await create({ command: PROGRAMS.crashes });
+        const output = await engine.attachOutput(id, new AbortController().signal);
+        await engine.startContainer(id);
+        expect(await collect(output)).toEqual([{ stream: 'stdout', data: Buffer.from('last words\n') }]);
+      });
+
       it('is restarted by its policy after a crash, counts the restarts, and stays down after a stop', async () => {
         const id = await started({ command: PROGRAMS.crashes, restart: 'unless-stopped' });
         const looping = await until('two restarts', async () =>
@@ -625,6 +632,14 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
           for await (const { path, content } of engine.streamFiles(id, '/conf'))
             streamed.set(path, await buffer(content));
           expect(streamed).toEqual(await engine.readFiles(id, '/conf'));
+          const entries: Record<string, unknown> = {};
+          for await (const { path, isDirectory, sizeBytes, modifiedAtMs } of engine.listEntries(id, '/conf'))
+            entries[path] = [isDirectory, sizeBytes, Date.now() - modifiedAtMs < 600_000];
+          expect(entries).toEqual({
+            '/conf/zoo.cfg': [false, 4, true],
+            '/conf/sub': [true, 0, true],
+            '/conf/sub/raw': [false, 5, true],
+          });
           expect([...(await engine.readFiles(id, '/conf/sub/raw')).keys()]).toEqual(['/conf/sub/raw']);
         }
         await engine.writeFiles(id, [file('/conf/zoo.cfg', 'c\n')]);

@@ -89,8 +89,17 @@ export class ComposeUser {
     const [, mount, owner = '', volume = ''] = /^Add "(\S+)" to .* service (\S+) of .*, and "(\S+): /.exec(step) ?? [];
     if (mount !== undefined)
       this.#add({ services: { [owner]: { volumes: [mount] } }, volumes: { [volume]: { external: true } } });
+    const [, container, copy, logs = ''] = /Stop the container (\S+), run "(.*?)", and add "(\S+)"/.exec(step) ?? [];
+    if (copy !== undefined) await this.#moveLogs(`docker stop ${container} && ${copy}`, logs, step);
     if (lines ?? variable) expect(step).toContain(this.#path);
     return this.#run(/: ((?:docker|zkd) .*)$/.exec(step)?.[1] ?? expect.unreachable(`No command in: ${step}`));
+  }
+
+  async #moveLogs(script: string, mount: string, step: string): Promise<void> {
+    const [, service = ''] = /for the service (\S+)/.exec(step) ?? [];
+    const [volume = ''] = mount.split(':');
+    await this.#run(script);
+    this.#add({ services: { [service]: { volumes: [mount] } }, volumes: { [volume]: { external: true } } });
   }
 
   #add({ services, volumes }: ComposeFile): void {

@@ -4,25 +4,20 @@ import { vi } from 'vitest';
 import type { Engine } from '../../../src/engine/index.js';
 import { examineVolumes } from '../../../src/operations/doctor/examine/examine-volumes.js';
 import { createReport, type Report, type ServerFacts } from '../../../src/operations/doctor/index.js';
-import type { LiveTree } from '../../../src/operations/doctor/project/live-tree.js';
-import { findLostZnodes } from '../../../src/operations/doctor/project/lost-znodes.js';
 import { mapAdvice } from '../../../src/operations/doctor/report.js';
-import type { DataClue } from '../../../src/servers/client-log/index.js';
 import { readInventory } from '../../../src/zookeeper/files/inventory.js';
 import { formatLog } from '../../../src/zookeeper/files/transaction-log.js';
 import { FakeEngine, type FakeContainer } from '../../fakes/fake-engine.js';
-import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
-import { RESERVE_BYTES, START_MS, stepsOf, type Step } from '../data-files.js';
+import { START_MS, stepsOf } from '../data-files.js';
 import { factsWith, HEALTHY, inside, RUNTIME, status } from '../doctor-facts.js';
 
 const IMAGE = 'zookeeper';
-const OWNER = { uid: 1000, gid: 1000 };
 const CONTAINER_LIFE_MS = 60_000;
 /** The number of the containers that are running. The first containers have the number 0. */
 export const CURRENT = 100;
 const currentVolumeOf = (member: number): string => `current-logs-${member}`;
 
-/** Returns when the containers with this number have started. Their transactions follow at intervals of a second. */
+/** Returns when the containers with this number have started. */
 export const startOf = (generation: number): number => START_MS + generation * CONTAINER_LIFE_MS;
 
 /** Returns the name of an anonymous volume. */
@@ -31,16 +26,6 @@ export const volumeOf = (generation: number, member = 1): string =>
 
 const firstZxidOf = (epoch: number): bigint => (BigInt(epoch) << 32n) + 1n;
 const logNameOf = (epoch: number): string => `log.${firstZxidOf(epoch).toString(16)}`;
-
-/** Returns the log of a container. Each has started from the same snapshot, so their zxids repeat. */
-export function formatLogOf(generation: number, steps: readonly Step[], epoch = 0): Buffer {
-  const transactions = steps.map((step, index) => ({
-    ...step,
-    zxid: firstZxidOf(epoch) + BigInt(index),
-    timeMs: startOf(generation) + 1000 * (index + 1),
-  }));
-  return Buffer.concat([formatLog(transactions), Buffer.alloc(RESERVE_BYTES)]);
-}
 
 /** Runs `work` with the clock at this time. */
 export async function runAt(timeMs: number, work: () => unknown): Promise<void> {
@@ -57,23 +42,19 @@ export interface RunningContainer {
   readonly createdMs?: number;
   readonly startedMs?: number;
   readonly firstLogged?: { readonly zxid: bigint; readonly atMs: number };
-  /** The zxid of its oldest snapshot. */
-  readonly snapshot?: bigint;
+  /** The zxids of its snapshots. */
+  readonly snapshots?: readonly bigint[];
 }
 
 export class ReplacedLogsWorld {
   readonly engine = new FakeEngine();
-  readonly znodes = new FakeZooKeeper();
   /** The generation of each volume that has a data folder. */
-  readonly generations = new Map<string, number>();
+  readonly #generations = new Map<string, number>();
   /** The names of the files on each volume. */
   readonly #fileNames = new Map<string, readonly string[]>();
   members = 1;
   /** By default, all were created and started at once, and their files cannot be read. */
   containers: readonly RunningContainer[] = [];
-  clues: readonly DataClue[] = [];
-  /** Is called when the search has ended, before the logs are read. */
-  afterSearch: () => unknown = () => undefined;
 
   constructor() {
     this.engine.addImage(IMAGE);
@@ -83,60 +64,38 @@ export class ReplacedLogsWorld {
   /** Returns the output of the script that lists the data folders of the mounted volumes. */
   listFolders({ spec }: FakeContainer): { stdout: Buffer } {
     const lines = (spec.mounts ?? []).flatMap(({ volume = '', target }) => {
-      if (volume === 'snapshots') return describeFolder(target, ['snapshot.0'], 0);
-      const generation = this.generations.get(volume);
+      if (volume.startsWith('snapshots-')) return describeFolder(target, ['snapshot.0'], 0);
+      const generation = this.#generations.get(volume);
       return generation === undefined ? [] : describeFolder(target, this.#fileNames.get(volume) ?? [], generation);
     });
     return { stdout: Buffer.from(lines.join('\n')) };
   }
 
   /** Leaves the log of one member on its volume. */
-  async leaveLog(generation: number, content: readonly Step[] | Buffer, member = 1, epoch = 0): Promise<void> {
-    const volume = generation === CURRENT ? currentVolumeOf(member) : volumeOf(generation, member);
-    await runAt(startOf(generation), () => this.engine.createVolume(volume));
-    const mounts = [{ volume, target: '/datalog' }];
-    const container = await this.engine.createContainer({ name: 'earlier', image: IMAGE, mounts });
-    const log = Buffer.isBuffer(content) ? content : formatLogOf(generation, content, epoch);
-    await this.engine.writeFiles(container, [
-      { path: '/datalog/version-2', mode: 0o755, ...OWNER },
-      { path: `/datalog/version-2/${logNameOf(epoch)}`, mode: 0o644, content: log, ...OWNER },
-    ]);
-    await this.engine.removeContainer(container);
-    this.generations.set(volume, generation);
-    this.#fileNames.set(volume, [logNameOf(epoch)]);
+  leaveLog(generation: number, member = 1, epoch = 0): Promise<void> {
+    return this.leaveFolder(generation, [logNameOf(epoch)], member);
   }
 
-  /** Leaves a volume of another server, on which the search finds these files. */
+  /** Leaves a volume on which the search finds these files. */
   async leaveFolder(generation: number, names: readonly string[], server = 0): Promise<void> {
     const volume = volumeOf(generation, server);
     await runAt(startOf(generation), () => this.engine.createVolume(volume));
-    this.generations.set(volume, generation);
+    this.#generations.set(volume, generation);
     this.#fileNames.set(volume, names);
   }
 
-  /** Searches the volumes, compares their logs with the live tree, and returns the doctor's report. */
+  /** Searches the volumes, and returns the doctor's report. */
   async askDoctor(): Promise<Report<string>> {
     const ids = Array.from({ length: this.members }, (_, index) => index + 1);
     const running = await Promise.all(ids.map((id) => this.#createServer(id)));
     const queryEngine = <T>(query: (engine: Engine) => Promise<T>): Promise<T> => query(this.engine);
     const servers = await examineVolumes(running, (host) => ({ host, port: 2181 }), { queryEngine });
-    await this.afterSearch();
-    const facts = factsWith({}, { servers, voters: this.members });
-    const session = await openFakeSession(this.znodes);
-    const live: Partial<LiveTree> = {
-      limitMs: 10_000,
-      signal: new AbortController().signal,
-      queryEngine,
-      withSession: (work) => work(session),
-    };
-    const lostZnodes = await findLostZnodes(facts, this.clues, live as LiveTree);
-    await session.close();
-    return mapAdvice(createReport({ ...facts, lostZnodes }), (fixes) => fixes.map(String));
+    return mapAdvice(createReport(factsWith({}, { servers, voters: this.members })), (fixes) => fixes.map(String));
   }
 
   async #createServer(id: number): Promise<ServerFacts> {
     const name = `zoo${id}`;
-    const volumes = { '/data': 'snapshots', '/datalog': currentVolumeOf(id) };
+    const volumes = { '/data': `snapshots-${id}`, '/datalog': currentVolumeOf(id) };
     const mounts = Object.entries(volumes).map(([target, volume]) => ({ volume, target }));
     if (!(await this.engine.findContainer(name))) await this.engine.createContainer({ name, image: IMAGE, mounts });
     const running = this.containers[id - 1] ?? {};
@@ -160,7 +119,7 @@ export class ReplacedLogsWorld {
 
 async function readFiles(
   name: string,
-  { firstLogged, snapshot = 0n }: RunningContainer,
+  { firstLogged, snapshots = [0n] }: RunningContainer,
 ): Promise<ServerFacts['files']> {
   if (!firstLogged) return undefined;
   const { zxid, atMs } = firstLogged;
@@ -168,7 +127,7 @@ async function readFiles(
   const logName = `log.${zxid.toString(16)}`;
   const inventory = await readInventory(Readable.from([{ name: logName, content: Readable.from([log]) }]));
   const folders = new Map([
-    ['/data/version-2', new Map([[`snapshot.${snapshot.toString(16)}`, 1]])],
+    ['/data/version-2', new Map(snapshots.map((zxid) => [`snapshot.${zxid.toString(16)}`, 1]))],
     ['/datalog/version-2', new Map([[logName, log.length]])],
   ]);
   const location = { folders, read: () => Readable.from([log]) };

@@ -7,7 +7,12 @@ import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { quorumOf, isVoter } from '../../../servers/health/index.js';
 import { formatMemberIds } from '../../../runtime/text/member-ids.js';
-import { checkProgress, refreshProgress, type ProgressCheck } from '../../health/checks/check-progress.js';
+import {
+  checkProgress,
+  refreshProgress,
+  saveProgress,
+  type ProgressCheck,
+} from '../../health/checks/check-progress.js';
 import { describeCluster } from '../../health/status/describe.js';
 import type { ObservedEnsemble } from '../../observe/observe.js';
 import { describeUnsaved, listProgressCauses } from '../../health/problems/progress-problems.js';
@@ -34,15 +39,17 @@ export interface ShutdownRequest {
   /** The members whose servers will be stopped. */
   readonly ids: readonly number[];
   readonly force: boolean;
+  /** Whether to verify the checksums of all running members, even without a sign of a write error. */
+  readonly verifiesAll?: boolean;
 }
 
 /**
  * Checks that servers can stop safely, and returns the data's progress, which the caller saves before the stop. Changes
- * nothing. Rejects with `refused` if the servers have data in memory that no quorum has on disk.
+ * no member. Rejects with `refused` if the servers have data in memory that no quorum has on disk.
  */
 export async function checkShutdown(
   observed: ObservedEnsemble,
-  { ids, force }: ShutdownRequest,
+  { ids, force, verifiesAll }: ShutdownRequest,
   context: ActionContext,
 ): Promise<ProgressCheck> {
   const { name } = observed;
@@ -51,7 +58,7 @@ export async function checkShutdown(
   const comparison = compareIfMismatched(engine, view, { probe, timeoutMs: QUICK_PROBE_TIMEOUT_MS, signal }).catch(
     ignoreError('The progress can be saved without a comparison of the members', { fallback: [] }),
   );
-  const progress = await unlessAborted(checkProgress(engine, view), signal);
+  const progress = await unlessAborted(checkProgress(engine, view, { verifiesAll }), signal);
   const check = withComparison(progress, await comparison);
   warnAboutUnreadFiles(name, check, context);
   const voters = view.members.filter(isVoter);
@@ -67,6 +74,8 @@ export async function checkShutdown(
       context.observer.warn(advice`${cause}; to fix this, run ${cmd`zkd cluster up ${name}`}`);
     return check;
   }
+  // The record tells `status` and `up` which members have to be verified.
+  if (verifiesAll) await saveProgress(engine, check);
   const unsaved = atRisk.map(({ id }) => id);
   const stopped = unsaved.every((id) => ids.includes(id)) ? unsaved : ids;
   const message = `Stopping ${formatMemberIds(stopped)} of ensemble "${name}" may lose acknowledged writes`;
@@ -107,6 +116,6 @@ export function warnAboutUnreadFiles(
 ): void {
   for (const id of unread)
     observer.warn(
-      advice`member ${id}: it may have had a write error, but its files could not be verified; see ${cmd`zkd doctor --cluster ${name}`}`,
+      advice`member ${id}: its files could not be verified, and may be damaged; see ${cmd`zkd doctor --cluster ${name}`}`,
     );
 }

@@ -2,6 +2,7 @@
  * `restart`: stops and starts existing members one at a time, the leader last, so that the quorum is never lost. Uses
  * the same mechanism as `up`.
  */
+import { hasCode, messageOf } from '../../../errors.js';
 import { isUp } from '../../../engine/index.js';
 import { applyPlan } from '../../apply/apply.js';
 import { waitUntilIdle } from '../wait-until-idle.js';
@@ -24,6 +25,7 @@ import { checkShutdown } from '../files/record-progress.js';
 import { awaitStarted } from './start.js';
 import { membersOf, recordInUse, assertReachable } from '../../observe/addresses.js';
 import { readClusterHealth } from '../../gather/cluster-health.js';
+import { refuseLossyStart } from '../../gather/start-loss.js';
 import { refuseEmptiedMembers } from '../../apply/unusable-data.js';
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../../action-context.js';
@@ -32,7 +34,7 @@ export interface RestartRequest {
   readonly name: string;
   /** The members to restart. An empty list selects all members. */
   readonly members: readonly number[];
-  /** Whether to restart members without waiting for the others, even if the quorum is lost. */
+  /** Whether to restart members without waiting for the others, even if the quorum or writes are lost. */
   readonly force: boolean;
   readonly timeoutMs: number;
 }
@@ -55,7 +57,11 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
   const observeEnsemble = (): Promise<ObservedEnsemble> => observe(engine, name, { details: true, readsVolumes: true });
   const observed = await waitUntilIdle(observeEnsemble, { name, timeoutMs, observer, signal });
   const { plan, chosen } = await checkRestart(request, observed, context);
-  const progress = await checkShutdown(observed, { ids: chosen, force }, context);
+  await refuseLossyStart(observed, plan.operations, context).catch((error: unknown) => {
+    if (!force || !hasCode(error, 'refused')) throw error;
+    observer.warn(messageOf(error), 'urgent');
+  });
+  const progress = await checkShutdown(observed, { ids: chosen, force, verifiesAll: true }, context);
   await saveProgress(engine, progress);
   const order = plan.operations.flatMap((operation) =>
     operation.kind === 'restart-member' ? [operation.member.id] : [],

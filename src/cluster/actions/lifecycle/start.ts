@@ -16,6 +16,7 @@ import { notReadyError } from '../../apply/up-failure.js';
 import { membersOf } from '../../observe/addresses.js';
 import type { ActionContext } from '../../../action-context.js';
 import { checkDisputedSync } from '../../gather/disputes.js';
+import { refuseLossyStart } from '../../gather/start-loss.js';
 import { pluralize } from '../../../runtime/text/plural.js';
 import { awaitMembers } from '../up/up-waits.js';
 
@@ -38,6 +39,7 @@ export async function startMembers(request: StartRequest, context: ActionContext
   const { name } = request;
   const observed = await observe(engine, name, { readsVolumes: true });
   const { plan, chosen } = await checkStart(observed, request.members, context);
+  await refuseLossyStart(observed, plan.operations, context);
   const startGate = createStartGate(observed, plan, request.timeoutMs, context);
   const tasks = chosen.map(({ id, container }) => {
     const operations = plan.operations.filter((operation) => 'member' in operation && operation.member.id === id);

@@ -48,7 +48,7 @@ export async function stopMembers(request: StopRequest, context: ActionContext):
     const loss = findQuorumLoss({ name, members, affected: chosen.map(({ id }) => id), command: 'stop' });
     if (loss) throw loss;
   }
-  const check = await checkShutdown(observed, { ids: chosen.map(({ id }) => id), force }, context);
+  const check = await checkShutdown(observed, { ids: chosen.map(({ id }) => id), force, verifiesAll: !force }, context);
   const tasks = chosen.map((member) => ({
     id: member.id,
     container: member.container.name,

@@ -65,7 +65,14 @@ export async function rescueEnsemble(request: RescueRequest, baseContext: UpCont
   const { name, timeoutMs, yes, dryRun } = request;
   const { lost, recovery, onlyRotates, lockouts = [] } = await planRescue(request, context);
   for (const lockout of lockouts) context.observer.warn(lockoutWarning(name, lockout));
-  const up = { ...UP_WITH_STORED_SETTINGS, name, timeoutMs, dryRun, yes: yes || !onlyRotates };
+  const up = {
+    ...UP_WITH_STORED_SETTINGS,
+    name,
+    timeoutMs,
+    dryRun,
+    yes: yes || !onlyRotates,
+    caller: { isRecovering: true },
+  };
   if (recovery) await checkImageForNewMembers(up, context);
   const finish = async (): Promise<UpResult['cluster']> => {
     if (!dryRun) await removeFormerMembers(name, context);

@@ -13,6 +13,7 @@ import { recoverRecord } from '../../gather/recover-record.js';
 import { prepareResize } from '../../gather/resize.js';
 import type { UpContext } from '../../gather/up-context.js';
 import { gatherStages } from '../../gather/stages.js';
+import { refuseLossyStart } from '../../gather/start-loss.js';
 import { correctMembership } from '../../health/correct-membership.js';
 import type { Consequence } from '../../model/consequence.js';
 import { observe, type ObservedEnsemble } from '../../observe/observe.js';
@@ -23,7 +24,7 @@ import { refuseUnreachableChange } from '../../plan/reachability-guards.js';
 import { listRecoveryWarnings } from '../../plan/recovery-applications.js';
 import { previewRecovery } from '../../plan/recovery-loss.js';
 import type { Stage, UpPlan } from '../../plan/stages.js';
-import { refuseUnsavedRoll } from '../../plan/unsaved-guards.js';
+import { mayStopMembers, refuseUnsavedRoll } from '../../plan/unsaved-guards.js';
 import type { UpRequest } from '../../plan/up-request.js';
 import {
   buildMemberQuestions,
@@ -95,7 +96,13 @@ export async function planRound(
   return { ...base, stages: [first, ...plan.stages], lines: plan.lines };
 }
 
-/** Plans the preparation and the stages after it. Only an empty plan may rest on a skipped check of the files. */
+const isRepair = ({ acceptDataLoss, rebuild = [], caller }: UpRequest, { data }: UpRun): boolean =>
+  acceptDataLoss || rebuild.length > 0 || caller?.isRecovering === true || data !== undefined;
+
+/**
+ * Plans the preparation and the stages after it. Only an empty plan may rest on a skipped check of the files. Before a
+ * member stops, the checksums are verified too, so that the preparation saves what is only in memory.
+ */
 async function planWithPreparation(
   request: UpRequest,
   observed: ObservedEnsemble,
@@ -108,8 +115,9 @@ async function planWithPreparation(
   const first = await gatherPreparation(request, observed, context, { mayBeIdle });
   const plan = await planAfter(first);
   const isIdle = formatPreparation(first).length + plan.lines.length === 0;
-  if (isIdle || !first.running?.isSkipped) return { preparation: first, plan };
-  const checked = await gatherPreparation(request, observed, context);
+  const verifiesAll = observed.record !== undefined && mayStopMembers(plan) && !isRepair(request, run);
+  if (isIdle || !(verifiesAll || first.running?.isSkipped)) return { preparation: first, plan };
+  const checked = await gatherPreparation(request, observed, context, { verifiesAll });
   const isSame = isDeepStrictEqual(choicesOf(checked), choicesOf(first));
   return { preparation: checked, plan: isSame ? plan : await planAfter(checked) };
 }
@@ -185,8 +193,23 @@ export async function confirmRound(round: Round, run: UpRun, context: UpContext)
   await confirmChange(plan, changeOptionsOf(request, context));
   const mayBeStale = round.scope === 'all' && questions.length > 0 && !request.yes;
   const current = mayBeStale ? await observeAfterPrompt(round, run, context) : observed;
+  await checkStartingMembers(round, current, run, context);
   run.accept(consequencesOf(round));
   return { ...round, current };
+}
+
+/** Rejects a start that would lose writes. It follows the prompt, so that its result is current. */
+async function checkStartingMembers(
+  round: Round,
+  current: ObservedEnsemble,
+  run: UpRun,
+  context: ActionContext,
+): Promise<void> {
+  const preparation = preparationOf(round);
+  const savesData = (preparation?.running?.unsaved.length ?? 0) > 0;
+  if (!preparation || savesData || isRepair(round.request, run)) return;
+  const operations = round.stages.flatMap((stage) => (stage.kind === 'members' ? stage.plan.operations : []));
+  await refuseLossyStart(stateAfter(preparation, current), operations, context);
 }
 
 /** Rejects an outage that the user cannot have expected, so that running the command is no consent to it. */
@@ -218,7 +241,8 @@ async function observeAfterPrompt(round: Round, run: UpRun, context: ActionConte
   if (observed.record?.ensemble !== before.record?.ensemble) throw ensembleReplacedError(request.name);
   if (observed.record?.revision !== before.record?.revision) throw concurrentChangeError(request.name);
   const confirmed = preparationOf(round);
-  const current = await gatherPreparation(request, observed, context);
+  const verifiesAll = (confirmed?.unsaved?.length ?? 0) > 0;
+  const current = await gatherPreparation(request, observed, context, { verifiesAll });
   if (confirmed && !isDeepStrictEqual(choicesOf(current), choicesOf(confirmed)))
     throw concurrentChangeError(request.name);
   return observed;

@@ -89,12 +89,13 @@ export async function checkProgress(
   if (!record) return EMPTY_CHECK;
   forgetCleanCheck(record.ensemble);
   const running = (await Promise.all(members.map((view) => listMemberFiles(engine, view)))).flat();
-  if (running.length === 0) return EMPTY_CHECK;
+  const { hasFileAccess } = topologyOf(record.settings);
+  const unlisted = verifiesAll && hasFileAccess ? findUnlisted(members, running) : [];
+  if (running.length === 0) return { ...EMPTY_CHECK, unread: unlisted };
   const copies = running.map(({ files }) => files.progress);
   const stored = latestProgress(copies, record) ?? emptyProgress(record.ensemble, 0);
   const isReplaced = members.some((view) => isSuperseded(stored, epochOf(zxidOf(view) ?? 0n)));
   const baseline = restore || isReplaced ? emptyProgress(record.ensemble, stored.revision) : stored;
-  const { hasFileAccess } = topologyOf(record.settings);
   const examine = async (member: RunningMember): Promise<ExaminedMember> =>
     hasFileAccess ? examineMember(engine, member, baseline, verifiesAll) : { ...member, starts: [] };
   const examined = await Promise.all(running.map(examine));
@@ -105,12 +106,18 @@ export async function checkProgress(
   const canBeStored = hasFileAccess && !copies.some(isNewerProgress);
   return {
     unsaved,
-    unread: examined.filter(({ checksums }) => checksums === 'unread').map(({ view }) => view.id),
+    unread: [...unlisted, ...examined.filter(({ checksums }) => checksums === 'unread').map(({ view }) => view.id)],
     progress: canBeStored ? progress : undefined,
     stored: new Set(copies).size === 1 ? stored : undefined,
     containers: running.map(({ container }) => container),
   };
 }
+
+/** Returns the members that serve, but whose files could not be listed. */
+const findUnlisted = (members: readonly MemberView[], listed: readonly RunningMember[]): number[] =>
+  members
+    .filter((member) => zxidOf(member) !== undefined && !member.change && listed.every(({ view }) => view !== member))
+    .map(({ id }) => id);
 
 /**
  * Runs {@link checkProgress}, unless the members' files have not changed since a recent check that has found no

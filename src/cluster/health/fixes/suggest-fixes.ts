@@ -99,7 +99,7 @@ function suggestCommands(remedy: Remedy, id: number, view: EnsembleView, readine
     case 'free-space':
       return [
         cmd`zkd cluster df ${name}`,
-        advice`To remove old snapshots and logs: ${cmd`zkd cluster purge ${name}`}`,
+        advice`To remove old snapshots and logs: ${cmd`zkd cluster purge ${name} --keep 3`}`,
         advice`To see what else uses the disk: ${cmd`docker system df`}`,
         advice`Free up disk space, then: ${upCommand()}`,
       ];

@@ -105,13 +105,18 @@ export async function requireAccessContainer(engine: Engine, cluster: string, co
  * Removes a volume. If another zkd process, such as `status --watch`, is reading the volume, waits until that process
  * has finished reading.
  */
-export async function removeVolumeAfterAccess(engine: Engine, cluster: string, volume: string): Promise<void> {
+export async function removeVolumeAfterAccess(
+  engine: Engine,
+  cluster: string,
+  volume: string,
+  options?: { readonly hasData: boolean },
+): Promise<void> {
   try {
-    await engine.removeVolume(volume);
+    await engine.removeVolume(volume, options);
   } catch (error) {
     if (!hasReason(error, 'volume-in-use')) throw error;
     await waitForReaders(engine, cluster, volume);
-    await engine.removeVolume(volume);
+    await engine.removeVolume(volume, options);
   }
 }
 

@@ -112,6 +112,33 @@ export async function searchEngine(engine: Engine, servers: readonly SearchedSer
   }));
 }
 
+/** Lists the folders on the newest unused volumes that are older than a time. It mounts no others. */
+export async function listOlderFolders(
+  engine: Engine,
+  names: readonly string[],
+  beforeMs: number,
+): Promise<UnusedFolder[]> {
+  const { own, unused } = await listOlderVolumes(engine, names, beforeMs);
+  if (!own[0] || unused.length === 0) return [];
+  const image = imageOf((await engine.findContainer(own[0].id)) ?? own[0]);
+  const { folders } = await listFolders(engine, image, [], unused);
+  return folders.flatMap(({ volume, ...content }) =>
+    volume && content.writtenAtMs <= beforeMs ? { ...content, volume } : [],
+  );
+}
+
+/** Returns the containers with these names, and the unused volumes that their predecessors may have left. */
+export async function listOlderVolumes(
+  engine: Engine,
+  names: readonly string[],
+  beforeMs: number,
+): Promise<{ own: ContainerSummary[]; unused: VolumeSummary[] }> {
+  const [containers, volumes] = await Promise.all([listUserContainers(engine), engine.listVolumes({})]);
+  const own = containers.filter(({ name }) => names.includes(name));
+  const older = volumes.filter(({ createdAt }) => !(Date.parse(createdAt) > beforeMs + ROUNDING_MS));
+  return { own, unused: selectUnusedVolumes(older, containers, own) };
+}
+
 /** Lists the mounts, the newest volumes, and all other volumes that are about as old as the mounted data. */
 async function listFolders(
   engine: Engine,
@@ -176,7 +203,7 @@ async function listMounts(
  * Selects the volumes that earlier containers may have left. A named volume may be remote, so it is mounted only
  * if its name or the labels of Compose relate it to a server. The latter also survive a new name of the project.
  */
-export function selectUnusedVolumes(
+function selectUnusedVolumes(
   volumes: readonly VolumeSummary[],
   containers: readonly ContainerSummary[],
   own: readonly ContainerSummary[],

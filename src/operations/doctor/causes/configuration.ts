@@ -6,10 +6,12 @@ import { IMAGES, MEMBERS_KEY } from '../../../servers/images/index.js';
 import { configFileOf, imageOf, variableFor } from '../definition/config-source.js';
 import { hasNewerConfig } from '../changed-config.js';
 import type { Explanation } from '../checks/log.js';
+import { warnAboutSharers } from '../checks/set-aside.js';
 import type { Facts } from '../facts.js';
 import { andRecreate, suggestVariable } from '../suggest-change.js';
 import { findActualId, findExpectedId, findMember, isResponding, labelOf, readMemberLines } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
+import { findStorage } from '../storage.js';
 import { explainWrongInterface } from './addresses.js';
 import { suggestStart } from './container.js';
 
@@ -38,8 +40,14 @@ function suggestId(server: ServerFacts, actual: number, expected: number): Sugge
   const folder = server.settings.get('dataDir') ?? env['ZOO_DATA_DIR'] ?? 'dataDir';
   const variable = env[name] === String(actual) ? `, and use ${name}=${expected} when you recreate it` : '';
   const write = `Write ${expected} to ${folder}/myid of ${labelOf(server)}${variable}`;
+  const file = `${folder}/myid`;
+  if (findStorage(server, file).mountPoint === file)
+    return [inNewContainer(andRecreate(server, `Mount a file of its own that contains ${expected} at ${file}`))];
+  // The other container would read the new id too.
+  const precautions = warnAboutSharers(server);
+  if (precautions.length > 0) return precautions;
   // Unlike `docker exec`, this also works while the container is stopped.
-  const copy = cmd`docker cp myid ${labelOf(server)}:${folder}/myid`;
+  const copy = cmd`docker cp myid ${labelOf(server)}:${file}`;
   const canCopy = server.runtime?.container !== undefined && folder.startsWith('/');
   return [canCopy ? advice`${write}: echo ${expected} >myid && ${copy}` : write, ...suggestStart(server)];
 }

@@ -1,165 +1,92 @@
-/** Reports what the servers have lost, because their new containers have started without the transaction logs. Pure. */
-import { formatCount, formatList, pluralize } from '../../../runtime/text/plural.js';
-import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
-import type { Facts, LostChange, LostZnodes } from '../facts.js';
+/**
+ * Reports that new containers have started without their transaction logs. Only the user can tell whose logs an unused
+ * volume has, so every restore is a preview. Pure.
+ */
+import { posix } from 'node:path';
+import { ANY_APPLICATION, ANY_PAGE } from '../../../applications/index.js';
+import { formatList } from '../../../runtime/text/plural.js';
+import { advice, cmd, joinSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { VERSION_FOLDER } from '../../../zookeeper/files/index.js';
+import { ROUNDING_MS, startedTogether, type UnusedFolder } from '../../data/index.js';
+import { formatTime } from '../checks/age.js';
+import type { Facts } from '../facts.js';
 import { fail, ranked, warn, type Finding } from '../finding.js';
 import { labelOf } from '../members.js';
-import { findLostLogs, type LostLogs } from '../replaced-logs.js';
+import { findContinuedSnapshot, findLostLogs, type LostLogs } from '../replaced-logs.js';
 import type { ServerFacts } from '../server-facts.js';
 import { findDataStorage } from '../storage.js';
-import { suggestNamedVolume, suggestRecovery } from './restore-logs.js';
-import { formatPaths, formatVolume } from './storage.js';
+import { suggestNewVolume } from './storage.js';
 
-/** More steps would not fit into the conclusion. This limits only what is printed, and never what is read. */
-const MAX_PRINTED_VOLUMES = 3;
-const UNCHECKED = 'and zkd could not check which writes are missing';
-const EFFECTS: Readonly<Record<LostChange['kind'], string>> = {
-  write: 'these znodes are missing or outdated',
-  delete: 'these deleted znodes exist again',
-  acl: 'these znodes have an outdated ACL',
-  hidden: 'zkd could not check the changes of these znodes, which their ACLs hide',
-};
+const SEARCH_AGAIN = 'Do not prune volumes. Run the doctor again, with ZKD_DEBUG=1 to see why the search has failed';
 
-interface Loss {
-  readonly status: 'fail' | 'warn';
-  /** Continues the sentence that says which volume was replaced. */
-  readonly description: string;
-  readonly steps: readonly Suggestion[];
-  /** Whether some losses have no step yet, and need another run of the doctor. Undefined if that is unknown. */
-  readonly hasMoreSteps: boolean | undefined;
-}
-
-/** Reports that a server has started without its transaction logs, unless the live tree has all of their changes. */
 export function reportReplacedLogs(server: ServerFacts, facts: Facts): Finding | undefined {
   const lost = findLostLogs(facts);
-  const storage = findDataStorage(server);
-  if (!lost?.affected.includes(server) || !storage) return undefined;
-  const loss = describeLoss(lost, facts.lostZnodes);
-  if (!loss) return undefined;
-  const message = `${storage.logs.mountPoint} was replaced by a new anonymous volume, ${loss.description}`;
-  const lastStep = suggestLastStep(loss, server, lost);
-  if (loss.status === 'warn') return ranked(warn(message, ...loss.steps, lastStep), { rank: 'data', movesData: true });
-  return ranked(fail(message, ...loss.steps, lastStep), { explains: ['copies', 'lost-data'], movesData: true });
+  const mountPoint = findDataStorage(server)?.logs.mountPoint;
+  if (!lost?.affected.includes(server) || mountPoint === undefined) return undefined;
+  const subject = lost.affected.length > 1 ? 'the servers' : 'the server';
+  const fact = `${mountPoint} was replaced by a new anonymous volume, so ${subject} started without the transaction logs at ${formatTime(lost.sinceMs)}`;
+  const rolling = `${fact}. Writes may be missing, unless each member was recreated while the others served`;
+  const move = suggestNamedVolume(server, mountPoint, lost);
+  if (lost.sync === 'likely') return ranked(warn(rolling, move), { movesData: true });
+  const previews = suggestPreviews(lost);
+  const lastStep = previews.length > 0 ? advice`Take this step last, because it ends this finding. ${move}` : move;
+  const search = describeSearch(lost);
+  if (lost.sync === 'no-trace')
+    return ranked(warn(`${rolling}. ${search}`, ...previews, lastStep), { rank: 'log', movesData: true });
+  const finding = fail(`${fact}, and without any write after the last snapshot. ${search}`, ...previews, lastStep);
+  return ranked(finding, { explains: ['copies', 'lost-data'], movesData: true });
 }
 
-/** Once the logs are on a named volume, the doctor no longer looks for the old ones. */
-function suggestLastStep({ hasMoreSteps }: Loss, server: ServerFacts, lost: LostLogs): Suggestion {
-  if (hasMoreSteps)
-    return advice`Do not recreate the container yet, and run the doctor again for the remaining steps: ${cmd`zkd doctor`}`;
-  const move = suggestNamedVolume(server, lost.affected.length > 1 ? 'NAME' : labelOf(server));
-  return hasMoreSteps === false ? move : advice`Take this step only when no writes are missing. ${move}`;
+function describeSearch({ candidates, isCutShort }: LostLogs): string {
+  if (isCutShort) return 'The search of the volumes for the old logs was cut short';
+  if (candidates.length === 0) return 'zkd has found no volume with the old logs';
+  return "A candidate for the old logs is chosen only by its age, and may be another project's";
 }
 
-function describeLoss(lost: LostLogs, lostZnodes: LostZnodes | undefined): Loss | undefined {
-  if (lost.isCutShort) return describeFailedSearch(lost);
-  if (!lostZnodes) return describeUncomparedLogs(lost);
-  const { changes, unreadVolumes } = lostZnodes;
-  if (changes.some(({ kind }) => kind === 'write')) return describeLostWrites(lost, lostZnodes);
-  if (unreadVolumes.length > 0) return describeUnreadLogs(lost, lostZnodes);
-  if (changes.length === 0) return undefined;
-  const volumes = listVolumesOf(changes, lost);
-  return {
-    status: 'warn',
-    description: `so ${describeChanges(changes)}. ${describeLocation(volumes)}`,
-    steps: suggestRepeating(changes, lost),
-    hasMoreSteps: volumes.length > MAX_PRINTED_VOLUMES,
-  };
-}
+const wereUsedTogether = (newer: UnusedFolder, older: UnusedFolder): boolean =>
+  startedTogether(newer, older) || older.writtenAtMs > newer.startedAtMs + ROUNDING_MS;
 
-function describeLostWrites(lost: LostLogs, { changes, unreadVolumes }: LostZnodes): Loss {
-  const writes = changes.filter(({ kind }) => kind === 'write');
-  const restored = listVolumesOf(writes, lost);
-  const unread = unreadVolumes.length > 0 ? `. zkd could not read all logs on ${formatVolumes(unreadVolumes)}` : '';
-  return {
-    status: 'fail',
-    description: `so ${describeChanges(changes)}. ${describeLocation(restored)}${unread}`,
-    steps: suggestRecovery({ ...lost, volumes: selectPrinted(restored) }, true),
-    // A restore deletes no znode, and can bring back one that was deleted by hand. So the other steps come later.
-    hasMoreSteps: restored.length > MAX_PRINTED_VOLUMES || writes.length < changes.length || unread !== '',
-  };
-}
-
-function describeUnreadLogs(lost: LostLogs, { changes, unreadVolumes }: LostZnodes): Loss {
-  const known = changes.length > 0 ? `. In addition, ${describeChanges(changes)}` : '';
-  const previews = suggestRecovery({ ...lost, volumes: selectPrinted(unreadVolumes) }, false);
-  return {
-    status: 'fail',
-    description: `${UNCHECKED}. ${describeLocation(unreadVolumes)}${known}`,
-    steps: [...previews, ...suggestRepeating(changes, lost)],
-    hasMoreSteps: undefined,
-  };
-}
-
-function describeFailedSearch(lost: LostLogs): Loss {
-  const volumes = selectOnePerRecreation(lost);
-  const location = volumes.length > 0 ? `. Some of them are on ${formatVolumes(volumes)}` : '';
-  const previews = suggestRecovery({ ...lost, volumes: selectPrinted(volumes) }, false);
-  return {
-    status: 'fail',
-    description: `${UNCHECKED}, because the search of the unused volumes for the old transaction logs was cut short${location}`,
-    steps: [
-      'Do not prune volumes. Run the doctor again, with ZKD_DEBUG=1 to see why the search has failed',
-      ...previews,
-    ],
-    hasMoreSteps: undefined,
-  };
-}
-
-/** Each member has left a volume, and one preview for each time that the containers were recreated is enough. */
-function selectOnePerRecreation({ volumes, affected }: LostLogs): string[] {
-  const newestFirst = volumes.toReversed();
-  return newestFirst.filter((_, index) => index % affected.length === 0).toReversed();
-}
-
-function describeUncomparedLogs(lost: LostLogs): Loss {
-  const volumes = selectOnePerRecreation(lost);
-  const previews = suggestRecovery({ ...lost, volumes: selectPrinted(volumes) }, false);
-  const retry = advice`To give zkd more time to read the logs: ${cmd`zkd doctor --timeout 5m`}`;
-  return {
-    status: 'fail',
-    description: `${UNCHECKED}. ${describeLocation(volumes)}`,
-    steps: [...previews, retry],
-    hasMoreSteps: undefined,
-  };
-}
-
-/** Suggests how to repeat lost deletes and changes of ACLs. */
-function suggestRepeating(changes: readonly LostChange[], lost: LostLogs): Suggestion[] {
-  const certain = changes.filter(({ kind }) => kind !== 'hidden');
-  const histories = selectPrinted(listVolumesOf(certain, lost)).map(
-    (volume) => cmd`zkd znode history / --recursive --data --from-volume ${volume}`,
-  );
-  const steps = histories.map((history, index) =>
-    index === 0
-      ? advice`Do not prune volumes. If these changes are your own, repeat them with "zkd znode rm" or "zkd znode acl set". To see them: ${history}`
-      : advice`Do the same with the logs of the next container: ${history}`,
-  );
-  if (certain.length === changes.length) return steps;
-  return [...steps, 'Run the doctor again, and pass credentials with --auth-file'];
-}
-
-/** Returns the volumes that have these changes, the oldest first. */
-function listVolumesOf(changes: readonly LostChange[], { volumes }: LostLogs): string[] {
-  const affected = new Set(changes.map(({ volume }) => volume));
-  return volumes.filter((volume) => affected.has(volume));
-}
-
-const selectPrinted = (volumes: readonly string[]): string[] => volumes.slice(0, MAX_PRINTED_VOLUMES);
-
-function describeChanges(changes: readonly LostChange[]): string {
-  const effects = Object.entries(EFFECTS).flatMap(([kind, effect]) => {
-    const paths = changes.filter((change) => change.kind === kind).map(({ path }) => path);
-    return paths.length > 0 ? `${effect}: ${formatPaths(paths)}` : [];
+function suggestPreviews(lost: LostLogs): Suggestion[] {
+  const previews = lost.candidates.map((logs, index) => {
+    const time = formatTime(logs.writtenAtMs);
+    const preview = suggestPreview(lost, logs);
+    const rivals = lost.candidates.slice(0, index).filter((newer) => wereUsedTogether(newer, logs));
+    // The shorter log of another member would bring back what the longer one has deleted.
+    if (rivals.length > 0)
+      return advice`Skip this candidate if you have restored ${formatList(
+        rivals.map(({ volume }) => volume),
+        'or',
+      )}. It was in use at the same time, until ${time}, so it is another member's copy or another project's: ${preview}`;
+    if (index > 0) return advice`Then do the same with the next candidate, last written at ${time}: ${preview}`;
+    return advice`Do not prune volumes. Preview the newest candidate, last written at ${time}. Only if the writes are yours, and nobody has undone them on purpose, stop any ${ANY_APPLICATION} (see ${ANY_PAGE}), and repeat the command without --dry-run: ${preview}`;
   });
-  return effects.join('; ');
+  return lost.isCutShort ? [SEARCH_AGAIN, ...previews] : previews;
 }
 
-const describeLocation = (volumes: readonly string[]): string =>
-  `The old transaction logs are on ${formatVolumes(volumes)}`;
+/** A restore starts from the newest snapshot that it finds, so an older one is copied to a folder first. */
+function suggestPreview(lost: LostLogs, logs: UnusedFolder): Suggestion {
+  const restore = (...snapshotFlags: string[]): Suggestion =>
+    cmd`zkd znode restore / ${snapshotFlags} --from-volume ${logs.volume} --lost-writes --dry-run`;
+  const snapshot = findContinuedSnapshot(lost, logs);
+  const data = snapshot && findDataStorage(snapshot.server)?.data;
+  if (!data) return restore();
+  const container = labelOf(snapshot.server);
+  if (!snapshot.isSuperseded && data.volume !== undefined) return restore('--from-volume', data.volume);
+  if (!snapshot.isSuperseded) return restore('--from-container', `${container}:${data.folder}`);
+  const original = `${container}:${posix.join(data.folder, VERSION_FOLDER, snapshot.name ?? '')}`;
+  const copy = `${container}-${snapshot.name}`;
+  const keepOutOfGit = cmd`sh -c ${'echo "*" >"$0"'} ${copy}/.gitignore`;
+  const preparations = [cmd`mkdir -p -m 700 ${copy}`, keepOutOfGit, cmd`docker cp ${original} ${copy}`];
+  return joinSuggestions([...preparations, restore('--from-dir', copy)], ' && ');
+}
 
-function formatVolumes(volumes: readonly string[]): string {
-  const printed = selectPrinted(volumes).map(formatVolume);
-  const names = `the unused ${pluralize(printed.length, 'volume')} ${formatList(printed)}`;
-  const restCount = volumes.length - printed.length;
-  return restCount > 0 ? `${names}, and on ${formatCount(restCount, 'more volume')}` : names;
+/** Suggests moving the logs to a named volume. All members share the step, with a placeholder for their names. */
+function suggestNamedVolume(server: ServerFacts, mountPoint: string, { affected, candidates }: LostLogs): Suggestion {
+  const name = affected.length > 1 ? 'NAME' : labelOf(server);
+  const source = { mount: ['--volumes-from', `${name}:ro`], path: mountPoint };
+  // A named volume with the old logs may have the usual name, and the copy would overwrite them.
+  const mounted = affected.flatMap(({ runtime }) => Object.values(runtime?.container?.volumes ?? {}));
+  const taken = [...mounted, ...candidates.map(({ volume }) => volume)];
+  const suffix = taken.some((volume) => volume.endsWith('-datalog')) ? 'new-logs' : 'datalog';
+  return suggestNewVolume(server, { name, source, volume: `${name}-${suffix}`, mountPoint });
 }

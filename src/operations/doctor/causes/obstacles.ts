@@ -8,6 +8,7 @@ import { hostOf } from '../../../servers/sessions/index.js';
 import { isWildcardHost, type ServerAddress } from '../../../zookeeper/index.js';
 import { labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
+import { findStorage } from '../storage.js';
 import { findDataFolders } from '../checks/set-aside.js';
 
 interface Obstacle {
@@ -123,14 +124,17 @@ function findServerUser({ container, env }: ServerRuntime): string | undefined {
   return env['ZOO_CONF_DIR'] ? OFFICIAL_IMAGE_USER : undefined;
 }
 
-/** Suggests giving the data to the user of a container. Returns undefined if that user or the folders are unknown. */
+/** Suggests giving the data to the user of a container. Returns undefined without that user or a mounted folder. */
 export function suggestOwnership(server: ServerFacts): Suggestion[] | undefined {
   const { runtime } = server;
   const folders = findDataFolders(server);
   const user = runtime && findServerUser(runtime);
   if (!runtime?.container || !folders || user === undefined) return undefined;
+  // Another container does not see the server's own layer.
+  const mounted = folders.filter((folder) => findStorage(server, folder).mountPoint !== undefined);
+  if (mounted.length === 0) return undefined;
   const options = ['--volumes-from', runtime.name, '--entrypoint', 'sh', runtime.container.image];
-  const repair = [cmd`chown -R ${user} ${folders}`, cmd`chmod -R u+rwX ${folders}`].join(' && ');
+  const repair = [cmd`chown -R ${user} ${mounted}`, cmd`chmod -R u+rwX ${mounted}`].join(' && ');
   const chown = cmd`docker run --rm --user 0 ${options} -c ${repair}`;
   return [advice`Unless a volume is mounted read-only, give the data to the server's user: ${chown}`];
 }

@@ -24,3 +24,6 @@ export const asLogged =
   (utcOffsetMs?: number): TimeFormat =>
   (timeMs) =>
     `at ${formatLogClock(timeMs, utcOffsetMs)}`;
+
+/** Formats a time that a step names, so that the step is the same in each run. */
+export const formatTime = (timeMs: number): string => `${formatLogClock(timeMs)} UTC`;

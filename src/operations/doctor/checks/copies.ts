@@ -7,12 +7,7 @@ import { posix } from 'node:path';
 import { formatList, pluralize } from '../../../runtime/text/plural.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { Unavailable } from '../../../servers/access/index.js';
-import {
-  compareWithQuorum,
-  suggestSetAside,
-  versionFoldersOf,
-  type ServerCopy,
-} from '../../../servers/copies/index.js';
+import { compareWithQuorum, versionFoldersOf, type ServerCopy } from '../../../servers/copies/index.js';
 import {
   chooseCopy,
   describeCopy,
@@ -41,7 +36,7 @@ import { RESCUE, RESTORE, SAVE_FILES } from '../unreachable.js';
 import { findOutageFault, hasLogged } from './log.js';
 import { describeDropped, reportLoss, suggestKeepingDropped, type ExaminedComparison } from './lost-writes.js';
 import { findIncompleteQuorum } from './safe-start.js';
-import { suggestResync } from './set-aside.js';
+import { suggestRemovingLog, suggestResync } from './set-aside.js';
 import { describeCauses } from './ensemble.js';
 
 type Copies = Stock<ExaminedCopy>;
@@ -205,7 +200,7 @@ function adviseWithoutQuorum(stock: Copies, facts: Facts): Finding[] {
   if (incomplete.length > 0) return [adviseRecovery(faults, facts, [SAVE_FILES])];
   if (faults.every(({ emptyLog }) => hasReadAll(facts) && emptyLog !== undefined))
     return faults.map(({ server, cause, emptyLog = '' }) =>
-      dataFailure(cause, suggestSetAside(server, [emptyLog], facts.nowMs), server.name),
+      dataFailure(cause, suggestRemovingLog(server, emptyLog, facts), server.name),
     );
   const servers = faults.map(({ server }) => server);
   if (!hasQuorumWithout([...servers, ...findHeldBack(servers, facts)], facts)) return [adviseRecovery(faults, facts)];

@@ -23,7 +23,7 @@ export function suggestFreeingSpace(server: ServerFacts): Suggestion {
   const general = `Free up space on the disk that holds the data, or ${enlarge}.${adviseAutopurge(server)}`;
   if (ensemble === undefined && isFilledByOthers(server)) return advice`${general} ${suggestFindingFiles(server)}`;
   if (ensemble !== undefined)
-    return advice`${general} To remove old snapshots and logs: ${cmd`zkd cluster purge ${ensemble}`}`;
+    return advice`${general} To remove old snapshots and logs: ${cmd`zkd cluster purge ${ensemble} --keep 3`}`;
   const listRemovals = cmd`zkd cluster purge --dry-run`;
   return advice`${general} To remove old snapshots and logs safely, run the commands that this prints: ${listRemovals}`;
 }

@@ -13,7 +13,7 @@ import { CONFIG_FILE, quoteLog, withSettings } from '../../../servers/server-log
 import { hasSnapshots, type MountedFolder, type UnusedFolder } from '../../data/index.js';
 import { suggestStartUnlessRecreated } from '../causes/container.js';
 import { formatVolume, suggestNewVolume } from '../causes/storage.js';
-import type { Facts } from '../facts.js';
+import type { DataSet, Facts } from '../facts.js';
 import { fail, OUTAGE_SYMPTOMS, pass, ranked, type Finding, type OptionalCheck } from '../finding.js';
 import { hasEmptyTree, isRelease34, labelOf, setupOf } from '../members.js';
 import {
@@ -22,9 +22,9 @@ import {
   findMountedData,
   findUnusedData,
   listDataSets,
-  type DataSet,
   type LostSnapshots,
 } from '../missing-data.js';
+import { findLostLogs } from '../replaced-logs.js';
 import type { ServerFacts } from '../server-facts.js';
 import { findDataStorage } from '../storage.js';
 import { serviceOf } from '../definition/config-source.js';
@@ -33,13 +33,16 @@ import { formatList } from '../../../runtime/text/plural.js';
 
 type Folder = MountedFolder | UnusedFolder;
 
-const MAX_GUESSES = 3;
+export const MAX_CANDIDATES = 3;
 
 /** Extends the check of the servers' own files. Its advice would leave behind the data that is elsewhere. */
 export const withMissingData =
   (check: OptionalCheck): OptionalCheck =>
   (facts) =>
-    reportTakenPorts(facts) ?? reportMountedData(facts) ?? reportLostSnapshots(facts) ?? addGuess(check(facts), facts);
+    reportTakenPorts(facts) ??
+    reportMountedData(facts) ??
+    reportLostSnapshots(facts) ??
+    addCandidates(check(facts), facts);
 
 const dataFailure = (cause: string, fixes: readonly Suggestion[], movesData = false): Finding =>
   ranked(fail(cause, ...fixes), {
@@ -61,7 +64,7 @@ function describeFolder(folder: Folder): string {
 export const describeData = ({ snapshots, logs = snapshots }: DataSet<Folder>): string =>
   formatDistinct([snapshots, logs].map(describeFolder));
 
-function formatSource(folder: Folder): string[] {
+export function formatSource(folder: Folder): string[] {
   if (isMounted(folder)) return ['--from-container', `${folder.container}:${folder.path}`];
   return ['--from-volume', folder.subfolder === '/' ? folder.volume : `${folder.volume}:${folder.subfolder}`];
 }
@@ -74,6 +77,8 @@ export function suggestRestore(...sets: readonly DataSet<Folder>[]): Advice {
   );
   return cmd`zkd znode restore / ${sources.flatMap(formatSource)}`;
 }
+
+export const suggestPreview = (data: DataSet<Folder>): Advice => cmd`${suggestRestore(data).commands.flat()} --dry-run`;
 
 function reportTakenPorts({ servers }: Facts): Finding | undefined {
   const pairs = servers.flatMap((server) => {
@@ -140,7 +145,7 @@ function findOwnData(server: ServerFacts, voters: number): DataSet<MountedFolder
 }
 
 /** Suggests starting a server on other folders of its container. */
-function suggestFolders(server: ServerFacts, dataDir: string, dataLogDir: string): Suggestion[] {
+export function suggestFolders(server: ServerFacts, dataDir: string, dataLogDir: string): Suggestion[] {
   const name = labelOf(server);
   const variables = cmd`-e ZOO_DATA_DIR=${dataDir} -e ZOO_DATA_LOG_DIR=${dataLogDir}`;
   const lines = [`ZOO_DATA_DIR=${dataDir}`, `ZOO_DATA_LOG_DIR=${dataLogDir}`].map(quoteForCompose);
@@ -162,7 +167,7 @@ function reportLostSnapshots({ servers }: Facts): Finding | undefined {
   const locations = formatDistinct(repairs.map(({ found }) => describeFolder(found)));
   const cause =
     `${names}: ${folders} was replaced, so there are transaction logs but no snapshots. ` +
-    `The old snapshots are probably in ${locations}. That is a guess from the myid and the time of the first start`;
+    `The candidate for the old snapshots is ${locations}, only because of its myid and the time of its first start`;
   const keepsLogs = repairs.every(({ logs }) => outlivesContainer(logs));
   const steps = repairs.flatMap(({ fixes }) => fixes);
   return dataFailure(cause, steps, keepsLogs);
@@ -182,9 +187,10 @@ function planSnapshotRepair(server: ServerFacts): (LostSnapshots & { readonly fi
   return { ...lost, fixes: [suggestNewVolume(server, { name, source, volume, mountPoint })] };
 }
 
-/** Names the most likely locations as guesses. It does not change the status, because the ensemble may be new. */
-function addGuess(finding: Finding | undefined, { servers }: Facts): Finding | undefined {
-  if (!servers.every(hasEmptyTree) || servers.some(({ orphanedLogs }) => orphanedLogs)) return finding;
+/** Names the most likely locations as candidates. It does not change the status, because the ensemble may be new. */
+function addCandidates(finding: Finding | undefined, facts: Facts): Finding | undefined {
+  const { servers } = facts;
+  if (!servers.every(hasEmptyTree) || findLostLogs(facts)) return finding;
   const rivals = servers.flatMap(({ foundData }) => foundData?.rivals ?? []);
   const sets = [
     ...rivals.flatMap(({ folders }) => listDataSets(folders)),
@@ -194,13 +200,13 @@ function addGuess(finding: Finding | undefined, { servers }: Facts): Finding | u
   // Snapshots without logs are usually left from a server that still has those logs.
   const [data, ...others] = sets.sort((a, b) => Number(a.logs === undefined) - Number(b.logs === undefined));
   if (!data) return finding;
-  const guess = advice`If it had data, that may be in ${describeData(data)}. This is only a guess, so confirm only if the preview shows your own znodes. First stop any ${ANY_APPLICATION}, and then run: ${suggestRestore(data)}`;
+  const first = advice`If it had data, a candidate is ${describeData(data)}, which may be another project's. Restore only one candidate, only if its preview shows your own znodes, and only after you have stopped any ${ANY_APPLICATION}: ${suggestPreview(data)}`;
   // All members find the same unused volumes.
   const alternatives = others
     .filter(({ snapshots }) => snapshots !== data.snapshots)
-    .map((other) => advice`Another guess: ${suggestRestore(other)}`);
-  const guesses = uniqueSuggestions([guess, ...alternatives]);
+    .map((other) => advice`Another candidate: ${suggestPreview(other)}`);
+  const previews = uniqueSuggestions([first, ...alternatives]);
   // The files of ZooKeeper 3.4 are not checked.
   const { cures, ...result } = finding ?? pass('the ensemble has no znodes');
-  return { ...result, cures: [...guesses.slice(0, MAX_GUESSES), ...cures] };
+  return { ...result, cures: [...previews.slice(0, MAX_CANDIDATES), ...cures] };
 }

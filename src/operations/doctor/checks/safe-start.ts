@@ -1,6 +1,7 @@
 /** Decides which servers may start while there is no quorum, and in which order. Pure. */
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { Unavailable } from '../../../servers/access/index.js';
+import { isMissingCommittedWrites } from '../../../servers/copies/index.js';
 import type { StoredCopy } from '../../../zookeeper/files/index.js';
 import type { Facts } from '../facts.js';
 import { formsQuorum, hasQuorum, isEmpty, isResponding, labelOf } from '../members.js';
@@ -71,22 +72,14 @@ export function listInStartOrder(facts: Facts): readonly ServerFacts[] {
 export function findIncompleteQuorum(candidates: readonly ServerFacts[], facts: Facts): ServerFacts[] {
   // The files of a server that has a leader may grow while zkd reads those of the others.
   if (facts.servers.some(({ status }) => status?.mode)) return [];
-  const incomplete = stockOf(facts)
-    .copies.filter((copy) => candidates.includes(copy.server) && isMissingCommittedWrites(copy, facts))
-    .map(({ server }) => server);
-  return formsQuorum(incomplete, facts) ? incomplete : [];
-}
-
-/** After a power cut, one server may be ahead by proposals that no client has seen acknowledged. Those do not count. */
-function isMissingCommittedWrites(copy: StoredCopy<ExaminedCopy>, facts: Facts): boolean {
-  const ahead = listCopiesAhead(copy, facts);
-  if (ahead.length === 0) return false;
-  if (!copy.latest || isEmpty(copy.server)) return true;
-  // An empty server may have acknowledged these writes before it lost its files.
-  const witnesses = [...ahead.map(({ server }) => server), ...facts.servers.filter(isEmpty)];
-  if (formsQuorum(witnesses, facts)) return true;
   const stock = stockOf(facts);
-  const { timeline, zxid } = copy.latest;
-  const hasOtherHistory = ahead.some(({ state }) => state && stock.timelines.areUnrelated(state.timeline, timeline));
-  return hasOtherHistory || stock.lineageOf(timeline).wouldLoseWrites(zxid);
+  const isQuorum = (copies: readonly ExaminedCopy[]): boolean =>
+    formsQuorum(
+      copies.map(({ server }) => server),
+      facts,
+    );
+  const incomplete = stock.copies.filter(
+    (copy) => candidates.includes(copy.server) && isMissingCommittedWrites(stock, copy, isQuorum),
+  );
+  return isQuorum(incomplete) ? incomplete.map(({ server }) => server) : [];
 }

@@ -18,7 +18,7 @@ import { examineFiles } from './examine-files.js';
 import { examineNonMembers } from './examine-non-members.js';
 import { examineServer, type EnsembleContext, type ExaminationContext } from './examine-server.js';
 import { readEphemerals } from './examine-sessions.js';
-import { examineVolumes } from './examine-volumes.js';
+import { examineSharers, examineVolumes } from './examine-volumes.js';
 import type { Facts, IdentityFacts, TreeFacts } from '../facts.js';
 import { isLeader } from '../finding.js';
 import { overruleLog } from '../overrule-log.js';
@@ -91,7 +91,7 @@ async function examineEnsemble(
   if (hasOnlyBalancers) for (const { address } of balancers) inspector.ignoreContainer(addressOf(address));
   const examined = await examineMembers(hasOnlyBalancers ? balancers : direct, check, context);
   const withFiles = (await examineFiles(examined, addressOf, context)).map(overruleLog);
-  const withVolumes = await examineVolumes(withFiles, addressOf, context);
+  const withVolumes = await examineVolumes(await examineSharers(withFiles, context), addressOf, context);
   const withNetworks = await examineNetworks(withVolumes, context);
   const withStarts = await Promise.all(withNetworks.map((server) => examineStart(server, context)));
   const servers = await Promise.all(withStarts.map((server) => examinePort(server, context)));

@@ -1,12 +1,13 @@
 /** Reports the data that earlier containers have left. Only evidence of a loss leads to steps that use it. Pure. */
-import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { advice } from '../../../runtime/text/suggestion.js';
 import { hasSnapshots } from '../../data/index.js';
 import { formatPaths } from '../causes/storage.js';
 import { formatAgo } from '../checks/age.js';
-import { describeData, suggestRestore } from '../checks/missing-data.js';
+import { describeData, suggestPreview, suggestRestore } from '../checks/missing-data.js';
 import type { Facts } from '../facts.js';
 import { ranked, warn, type OptionalCheck } from '../finding.js';
 import { isRelease34 } from '../members.js';
+import { findLostLogs } from '../replaced-logs.js';
 import type { Candidate } from './tree-outline.js';
 import { suggestWayBack } from './way-back.js';
 
@@ -14,7 +15,7 @@ const CUT_SHORT = 'The search of unused volumes was cut short';
 
 export const checkEarlierData: OptionalCheck = (facts) => {
   const data = chooseByEvidence(facts);
-  if (!data?.evidence) return undefined;
+  if (!data) return undefined;
   const { reporter, subject, value, isUnique } = data.evidence;
   const sentences = [
     `ZooKeeper has started without its earlier data: ${reporter} needs ${subject} ${value}, which is in ${describeCandidate(data, facts)}`,
@@ -39,33 +40,26 @@ export const checkEarlierData: OptionalCheck = (facts) => {
 
 /** Returns the latest data with the evidence, unless unrelated trees have a name that is not unique. */
 function chooseByEvidence({ earlierData }: Facts): Candidate | undefined {
-  const [latest, ...others] = earlierData?.candidates.filter(({ evidence }) => evidence) ?? [];
+  const [latest, ...others] = earlierData?.candidates ?? [];
   const isRelated = ({ visitor }: Candidate): boolean =>
     [...visitor.topLevel].some(([path, createdMs]) => latest?.visitor.topLevel.get(path) === createdMs);
-  return latest?.evidence?.isUnique || others.every(isRelated) ? latest : undefined;
+  return latest?.evidence.isUnique || others.every(isRelated) ? latest : undefined;
 }
 
-/** Returns one line about a search that has found no evidence. The user may have started afresh on purpose. */
-export function noteEarlierData(facts: Facts): Suggestion | undefined {
+/** Returns one line about a search that has found no evidence. */
+export function noteEarlierData(facts: Facts): string | undefined {
   if (!facts.earlierData || chooseByEvidence(facts)) return undefined;
-  const {
-    candidates,
-    unmatchedClues: [clue],
-    isCutShort,
-  } = facts.earlierData;
+  const { unmatchedClues, isCutShort } = facts.earlierData;
+  const [clue] = unmatchedClues;
   const limit = isCutShort ? ` ${CUT_SHORT}.` : '';
-  if (clue) return `zkd has found no unused volume with ${clue.subject} ${clue.value}.${limit}`;
-  const likeliest =
-    candidates.find(({ visitor }) => visitor.matches.size > 0) ??
-    candidates.find(({ sharedZnodes }) => sharedZnodes > 0) ??
-    candidates[0];
-  if (!likeliest) return isCutShort ? `zkd has found no earlier data.${limit}` : undefined;
-  return advice`Earlier data, possibly of another project, is in ${describeCandidate(likeliest, facts)}.${limit} To see it: ${suggestPreview(likeliest)}`;
+  if (!clue) return undefined;
+  const needed = `${clue.subject} ${clue.value}`;
+  if (!findLostLogs(facts)?.candidates.length) return `zkd has found no unused volume with ${needed}.${limit}`;
+  // The search cannot load logs that continue a snapshot of the running servers.
+  return `A candidate for the lost logs may have ${needed}. If its preview keeps the current value of that znode, restore only that path, without --lost-writes.${limit}`;
 }
 
 function describeCandidate(data: Candidate, { nowMs }: Facts): string {
   const paths = formatPaths([...data.visitor.topLevel.keys()].sort());
   return `${describeData(data)} (last written ${formatAgo(nowMs - data.timeMs)}, with ${paths})`;
 }
-
-const suggestPreview = (data: Candidate): Suggestion => cmd`${suggestRestore(data).commands.flat()} --dry-run`;

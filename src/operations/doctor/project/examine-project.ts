@@ -12,15 +12,14 @@ import {
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { searchEarlierData, type EarlierData } from '../../data/index.js';
 import type { DoctorRequest } from '../examine/request.js';
-import type { Facts, LostZnodes } from '../facts.js';
-import { hasEmptyTree, isAvailable, labelOf } from '../members.js';
-import type { ServerFacts } from '../server-facts.js';
-import { findDataStorage } from '../storage.js';
+import type { Facts } from '../facts.js';
+import { labelOf } from '../members.js';
+import { findLostLogs } from '../replaced-logs.js';
 import { lookUpClaims } from './claims.js';
 import { listProjectClients } from './clients.js';
 import { listLossReports } from './lasting-failures.js';
 import { hasLiveClue, reachLiveTree, type LiveTree } from './live-tree.js';
-import { findLostZnodes } from './lost-znodes.js';
+import { examineNewData, findDataStart } from './new-data.js';
 import { TreeOutline, type Candidate, type EarlierDataFacts, type ReportedClue } from './tree-outline.js';
 
 interface ProjectRequest extends DoctorRequest {
@@ -35,9 +34,8 @@ interface LossReport {
   readonly problem: ClientProblem;
 }
 
-const NEW_DATA_MS = 24 * 3_600_000;
-/** The limits for each voter. Each attempt with "down" and "up" leaves one more candidate. */
-const MAX_CANDIDATES = { withClues: 12, withoutClues: 3 };
+/** The limit for each voter. Each attempt with "down" and "up" leaves one more candidate. */
+const MAX_CANDIDATES = 12;
 const MAX_COMPARED_ZNODES = 20;
 
 export async function examineProject(servers: Facts, request: ProjectRequest): Promise<Facts> {
@@ -56,37 +54,22 @@ export async function examineProject(servers: Facts, request: ProjectRequest): P
       analysis.problems.filter(reportsLostData).map((problem) => ({ problem, reporter: `the client in ${name}` })),
     ),
   ];
+  const sinceMs = request.searchesEarlierData ? findDataStart(facts) : undefined;
+  if (sinceMs === undefined) return facts;
   const clues = selectClues(reports);
-  const lostZnodes = await findLostZnodes(facts, clues, live);
-  if (!request.searchesEarlierData || mayNeedRestore(lostZnodes) || !needsSearch(facts, reports))
-    return { ...facts, lostZnodes };
-  return { ...facts, lostZnodes, earlierData: await examineEarlierData(facts, clues, live) };
-}
-
-function mayNeedRestore(lostZnodes: LostZnodes | undefined): boolean {
-  const { changes = [], unreadVolumes = [] } = lostZnodes ?? {};
-  return unreadVolumes.length > 0 || changes.some(({ kind }) => kind === 'write');
+  // Lost logs were written after the first start on the snapshots, which the servers still have.
+  const beforeMs = findLostLogs(facts)?.sinceMs ?? sinceMs;
+  return {
+    ...facts,
+    earlierData: clues.length > 0 ? await examineEarlierData(facts, beforeMs, clues, live) : undefined,
+    newData: await examineNewData(facts, { sinceMs, isLossReported: reports.length > 0 }, live),
+  };
 }
 
 async function readApplications({ servers }: Facts, live: LiveTree): Promise<ProjectLogs | undefined> {
   const [project] = servers.flatMap(({ runtime }) => runtime?.container?.compose?.project ?? []);
   if (project === undefined) return undefined;
   return live.queryEngine((engine) => readProjectLogs(engine, { ...live, project, servers: servers.map(labelOf) }));
-}
-
-/** Returns when the first of the servers began with its current folders. */
-const findDataStart = (servers: readonly ServerFacts[]): number =>
-  Math.min(...servers.flatMap(({ processFacts }) => [...(processFacts?.folderTimes.values() ?? [])]));
-
-function needsSearch({ servers, nowMs }: Facts, reports: readonly LossReport[]): boolean {
-  const available = servers.filter(isAvailable);
-  const startMs = findDataStart(available);
-  const areOwnContainers = available.every(({ runtime }) => runtime?.container && runtime.ensemble === undefined);
-  if (!areOwnContainers || !Number.isFinite(startMs)) return false;
-  if (reports.length > 0) return true;
-  // The check "copies" has its own guesses for an empty tree.
-  if (servers.every(hasEmptyTree)) return false;
-  return nowMs - startMs < NEW_DATA_MS && available.every((server) => findDataStorage(server)?.data.isAnonymous);
 }
 
 function selectClues(reports: readonly LossReport[]): ReportedClue[] {
@@ -100,14 +83,14 @@ function selectClues(reports: readonly LossReport[]): ReportedClue[] {
 
 async function examineEarlierData(
   { servers, voters }: Facts,
+  beforeMs: number,
   clues: readonly ReportedClue[],
   { queryEngine, withSession, limitMs, signal }: LiveTree,
 ): Promise<EarlierDataFacts> {
   const request = {
     containers: servers.map(labelOf),
-    beforeMs: findDataStart(servers.filter(isAvailable)),
-    excluded: servers.flatMap(({ orphanedLogs = [] }) => orphanedLogs),
-    maxCandidates: voters * MAX_CANDIDATES[clues.length > 0 ? 'withClues' : 'withoutClues'],
+    beforeMs,
+    maxCandidates: voters * MAX_CANDIDATES,
     limitMs,
     createVisitor: () => new TreeOutline(clues),
     isMatch: ({ matches }: TreeOutline) => [...matches.values()].some(({ isUnique }) => isUnique),
@@ -116,13 +99,13 @@ async function examineEarlierData(
   const search = await queryEngine((engine) =>
     searchEarlierData(engine, request).catch(ignoreError('The search counts as cut short')),
   );
-  const found = search?.found.filter(({ visitor }) => visitor.topLevel.size > 0) ?? [];
+  const found = search?.found.filter(({ visitor }) => visitor.matches.size > 0) ?? [];
   const compareAll = (session: ZooKeeperSession): Promise<Candidate[][]> =>
     Promise.all(found.map((data) => compareWithServers(data, session)));
   const compared = found.length > 0 ? await withSession(compareAll) : undefined;
   return {
-    candidates: compared?.flat() ?? found.map((data) => ({ ...data, evidence: undefined, sharedZnodes: 0 })),
-    unmatchedClues: found.some(({ visitor }) => visitor.matches.size > 0) ? [] : clues,
+    candidates: compared?.flat() ?? [],
+    unmatchedClues: found.length > 0 ? [] : clues,
     isCutShort: search?.isCutShort ?? true,
   };
 }
@@ -134,8 +117,7 @@ async function compareWithServers(data: EarlierData<TreeOutline>, session: ZooKe
     topLevel.map(([path]) => session.exists(path).catch(ignoreError('An ACL may hide it'))),
   );
   if (topLevel.some(([, createdMs], index) => Date.parse(stats[index]?.ctime ?? '') === createdMs)) return [];
-  const candidate = { ...data, sharedZnodes: stats.filter(Boolean).length };
   for (const [path, clue] of data.visitor.matches)
-    if (!(await hasLiveClue(path, clue, session))) return [{ ...candidate, evidence: clue }];
-  return data.visitor.matches.size > 0 ? [] : [{ ...candidate, evidence: undefined }];
+    if (!(await hasLiveClue(path, clue, session))) return [{ ...data, evidence: clue }];
+  return [];
 }

@@ -38,12 +38,10 @@ export class TreeOutline {
   }
 }
 
-/** Earlier data on unused volumes, compared with the tree that the servers have now. */
+/** Earlier data on unused volumes that a client needs. */
 export interface Candidate extends EarlierData<TreeOutline> {
   /** A clue that this data has, and that the servers are known not to have. */
-  readonly evidence: ReportedClue | undefined;
-  /** The number of its top-level znodes that the applications have created again. */
-  readonly sharedZnodes: number;
+  readonly evidence: ReportedClue;
 }
 
 export interface EarlierDataFacts {

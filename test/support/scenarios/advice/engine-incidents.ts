@@ -28,7 +28,7 @@ const UNUSED_MOUNT = {
 };
 
 const REPLACED_SNAPSHOTS = {
-  cause: /\/data was replaced, .* unused volume .* a guess/,
+  cause: /\/data was replaced, .* candidate .* unused volume/,
   define: ({ mounts }: Service) => mounts.delete('/data'),
   async strike(_: Service, project: Project) {
     await sleep(MIN_VOLUME_AGE_MS);

@@ -129,6 +129,16 @@ export const INCIDENTS: readonly Incident[] = [
   { ...LATER_SNAPSHOT, title: 'the orphaned logs of a standalone server that has a later snapshot', size: 1 },
   { ...LATER_SNAPSHOT, title: 'the orphaned logs of members that have later snapshots', size: 3 },
   {
+    title: 'one volume at both /data and /datalog',
+    size: 1,
+    cause: /\/data and \/datalog are both the volume/,
+    define: ({ mounts }) => mounts.set('/datalog', String(mounts.get('/data'))),
+    async strike(victim, project) {
+      await project.recreate();
+      await waitForExit(victim);
+    },
+  },
+  {
     title: 'a mounted zoo.cfg with a wrong dataDir',
     size: 1,
     cause: /dataDir=\/var\/lib\/zk, which is on no volume/,

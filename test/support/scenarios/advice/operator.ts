@@ -53,6 +53,8 @@ async function editFile(file: string, settings: readonly string[]): Promise<void
 const STAND_INS: readonly StandIn[] = [
   // None of these applications uses the servers of the test.
   { pattern: /^If Kafka, Solr or ClickHouse uses this ensemble, stop it first, .*$/, action: () => Promise.resolve() },
+  // The servers of a test are new, and the unused volumes are those of other tests.
+  { pattern: /^If older data is missing, .*$/, action: () => Promise.resolve() },
   {
     pattern: /^(zkd cluster rescue --runbook recover\.sh .*)$/,
     action: (step, command) => execute(step, `${command} && yes yes | bash recover.sh`),
@@ -66,8 +68,14 @@ const STAND_INS: readonly StandIn[] = [
     },
   },
   { pattern: /^((?:docker|zkd) .*)$/, action: execute },
-  { pattern: /^Do not prune volumes\. Bring the znodes back, [^:]*: ((?:mkdir|zkd) .*)$/, action: execute },
-  { pattern: /^Do the same with the logs of the next container[^:]*: (zkd .*)$/, action: execute },
+  {
+    pattern:
+      /^(?:Do not prune volumes\. Preview the newest|Then do the same with the next|Skip this) candidate.*?: ((?:mkdir|zkd) .*)$/,
+    async action(step, preview) {
+      await execute(step, preview);
+      await execute(step, preview.replace(' --dry-run', ''));
+    },
+  },
   { pattern: /^Unless a volume is mounted read-only, give the data to [^:]*: (docker .*)$/, action: execute },
   {
     pattern: /^Free up space .*, run the commands that this prints: (zkd .*)$/,
@@ -139,7 +147,8 @@ const STAND_INS: readonly StandIn[] = [
       }),
   },
   {
-    pattern: /^Stop the container (\S+), run "(docker .*)", and recreate it with --volume (\S+):(\S+) \(.*\)$/,
+    pattern:
+      /^(?:Take this step last, [^.]*\. )?Stop the container (\S+), run "(docker .*)", and recreate it with --volume (\S+):(\S+) \(.*\)$/,
     async action(step, name, command, volume, mountPoint) {
       for (const { container } of step.services)
         await execute(step, `docker stop ${name} && ${command}`.replaceAll('NAME', container));

@@ -124,6 +124,6 @@ describe('after a write error', () => {
   it.each(['up', 'down'] as const)('%s warns if the files cannot be read', async (command) => {
     const world = await afterWriteError([1], undefined);
     await world[command]();
-    expect(world.progressLines.join()).toContain('member 1: it may have had a write error');
+    expect(world.progressLines.join()).toContain('member 1: its files could not be verified');
   });
 });

@@ -7,6 +7,7 @@ import { changesOf, LogReader } from '../../../../src/zookeeper/files/index.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { flipped, logOf, snapshotOf, stepsOf, writeFolder, type Step } from '../../../support/data-files.js';
 import { failureOf } from '../../../support/failure-of.js';
+import { runCommand } from '../../../support/run-command.js';
 import { createBackupWorld, useFolder, type BackupWorld } from '../../../support/worlds/backup-world.js';
 import { ExternalServers, filesWith, TEST_WRITES } from '../../../support/worlds/external-servers-world.js';
 
@@ -57,11 +58,22 @@ describe.each(EXITS)('if the temporary server %s', (_, outcome) => {
     expect(world.progressLines.join()).toContain('ran out of memory');
   });
 
+  it('cluster backup keeps its file, and exits with 9', async () => {
+    exit = outcome;
+    const file = inFolder('partial.tar.gz');
+    const { exitCode, stdout } = await runCommand('cluster:backup', ['zk', file, '--json'], world);
+    expect([exitCode, JSON.parse(stdout)]).toMatchObject([9, { file, backup: { znodes: null } }]);
+    expect(await readBackup(file)).toMatchObject({ cluster: 'zk' });
+  });
+
   it('the backup of an external server is kept, with the check that was skipped', async () => {
     exit = outcome;
     const servers = await ExternalServers.create();
     servers.engine = world;
-    const { backup } = await servers.backUpToFolder();
+    const target = ['--connect', servers.connect, '--exec-via', servers.execVia];
+    const { exitCode, stdout } = await servers.run('cluster:backup', [...target, '--dir', servers.folder, '--json']);
+    const { backup } = JSON.parse(stdout) as { backup: unknown };
+    expect(exitCode).toBe(9);
     expect(backup).toMatchObject({ znodes: null, external: { skippedCheck: { check: 'load' } } });
     expect(heaps).toHaveLength(1);
   });

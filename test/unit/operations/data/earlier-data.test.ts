@@ -25,7 +25,6 @@ function volumeWith(name: string, content: Buffer) {
 async function listSnapshots(...folders: ReturnType<typeof volumeWith>[]): Promise<string[]> {
   const { found } = await loadCandidates(folders, {
     containers: [],
-    excluded: [],
     beforeMs: Infinity,
     maxCandidates: 3,
     limitMs: Infinity,

@@ -1,14 +1,9 @@
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { execa } from 'execa';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { renderConclusion, renderOutage } from '../../../../src/cli/render/doctor.js';
 import type { Style } from '../../../../src/cli/terminal/style.js';
 import { createReport, mapAdvice, type Facts, type ServerFacts } from '../../../../src/operations/doctor/index.js';
 import { Unavailable, type ServerRuntime } from '../../../../src/servers/access/index.js';
-import { findSupersededSnapshot } from '../../../../src/operations/doctor/replaced-logs.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
 import { readInventory } from '../../../../src/zookeeper/files/index.js';
 import {
@@ -433,7 +428,13 @@ describe('a small heap that is full', () => {
 
 describe('a container that may not write its data', () => {
   const stepsFor = (user: string, env = RUNTIME.env) => {
-    const runtime = { ...RUNTIME, state: 'stopped' as const, exitCode: 1, env, container: { ...container, user } };
+    const runtime = {
+      ...RUNTIME,
+      state: 'stopped' as const,
+      exitCode: 1,
+      env,
+      container: { ...container, user, volumes: { '/data': 'data' } },
+    };
     return reportOn([{ ...crashed('permissions'), disks: HEALTHY.disks, runtime }, {}, {}]).conclusion.nextSteps;
   };
 
@@ -450,100 +451,6 @@ describe('a container that may not write its data', () => {
 
   it('gets no command if an unknown image starts as root', () => {
     expect(stepsFor('', {}).join()).not.toContain('chown');
-  });
-});
-
-describe('containers that have left their logs on anonymous volumes', () => {
-  const withOrphans = (...volumes: string[]): Server => ({
-    ...inside({ dataLogDir: '/datalog' }),
-    disks: HEALTHY.disks?.map((disk) => ({ ...disk, mountPoint: '/datalog' })),
-    runtime: {
-      ...RUNTIME,
-      anonymousVolumes: ['/datalog'],
-      container: { ...container, volumes: { '/data': 'snapshots', '/datalog': 'current' } },
-    },
-    orphanedLogs: volumes,
-  });
-  const lostWritesOn = (...volumes: string[]): Facts['lostZnodes'] => ({
-    changes: volumes.map((volume) => ({ kind: 'write', path: `/${volume}`, volume })),
-    unreadVolumes: [],
-  });
-  const stepsFor = (server: Server, lostZnodes = lostWritesOn('a')) =>
-    reportOn([server, server, server], { lostZnodes }).conclusion.nextSteps;
-
-  it('get no restore once the live tree has their znodes', () => {
-    expect(stepsFor(withOrphans('a', 'b', 'c'), lostWritesOn())).toEqual([]);
-  });
-
-  it('get only a preview if they were not compared with the live tree', () => {
-    const server = withOrphans('a', 'b', 'c');
-    expect(reportOn([server, server, server]).conclusion.nextSteps[0]).toMatch(/--from-volume a --dry-run$/);
-  });
-
-  it('get only a preview if damage may hide their znodes', () => {
-    expect(stepsFor(withOrphans('a', 'b', 'c'), { changes: [], unreadVolumes: ['a'] })[0]).toMatch(
-      /--from-volume a --dry-run$/,
-    );
-  });
-
-  it('are moved to named volumes one at a time, and keep no anonymous volume', () => {
-    expect(stepsFor(withOrphans('a', 'b', 'c'))).toEqual([
-      expect.stringContaining('stop it first'),
-      expect.stringMatching(/zkd znode restore \/ --from-volume snapshots --from-volume a$/),
-      expect.stringMatching(/ cp zookeeper -a \/datalog\/\. .*NAME-datalog:\/datalog .* zoo3, one at a time/),
-    ]);
-  });
-
-  it.each([
-    ['follower', ['snapshot.0', 'snapshot.100000009', 'snapshot.200000000', 'log.200000001'], 'snapshot.100000009'],
-    ['follower', ['snapshot.0', 'snapshot.200000004'], 'snapshot.0'],
-    ['follower', ['snapshot.0', 'snapshot.100000009', 'log.200000001'], undefined],
-    ['standalone', ['snapshot.0', 'snapshot.9', 'snapshot.c', 'log.a', 'log.d'], 'snapshot.9'],
-    ['standalone', ['snapshot.0', 'snapshot.9', 'log.a'], undefined],
-  ])('need no snapshot that a %s has written since, of %j', (mode, names, expected) => {
-    const folders = new Map([['/data/version-2', new Map(names.map((name) => [name, 1]))]]);
-    const server = { status: { mode, zxid: 0x200000004n }, files: { copy: { location: { folders } } } } as never;
-    expect(findSupersededSnapshot(server, [server])).toBe(expected);
-  });
-
-  it('get a restore from the snapshot of their own epoch, if later containers have written others', () => {
-    const names = ['snapshot.100000009', 'snapshot.300000000', 'log.400000001'];
-    const folders = new Map([['/data/version-2', new Map(names.map((name) => [name, 1]))]]);
-    const location = { folders, read: () => Readable.from([]) };
-    const inventory = { snapshots: [], logs: [] };
-    const copy = { name: 'zoo', inventory, settings: new Map(), members: new Map(), dataFolders: ['/data'], location };
-    const unused = [
-      { volume: 'new', newestLog: 0x300000001n },
-      { volume: 'old', newestLog: 0x200000001n },
-    ];
-    const foundData = { unused, mounted: [], rivals: [] } as never;
-    const steps = stepsFor({ ...withOrphans('new', 'old'), files: { copy }, foundData }, lostWritesOn('new', 'old'));
-    expect(steps[1]).toMatch(/docker cp .* --from-dir \S+-snapshot\.100000009 --from-volume old$/);
-    expect(steps[2]).toMatch(/ --from-volume snapshots --from-volume new$/);
-  });
-
-  it('get a folder for the older snapshot, which git ignores', async () => {
-    const listing = new Map(['snapshot.0', 'snapshot.200000000', 'log.200000001'].map((name) => [name, 1]));
-    const location = { folders: new Map([['/data/version-2', listing]]), read: () => Readable.from([]) };
-    const inventory = { snapshots: [], logs: [] };
-    const copy = { name: 'zoo', inventory, settings: new Map(), members: new Map(), dataFolders: ['/data'], location };
-    const [, step = ''] = stepsFor({ ...withOrphans('a', 'b', 'c'), files: { copy } });
-    const [, preparation = '', folder = ''] = /(mkdir .*) && docker cp .* --from-dir (\S+)/.exec(step) ?? [];
-    const cwd = await mkdtemp(join(tmpdir(), 'zkd-advice-'));
-    onTestFinished(() => rm(cwd, { recursive: true }));
-    await execa('sh', ['-c', preparation], { cwd });
-    expect(await readFile(join(cwd, folder, '.gitignore'), 'utf8')).toBe('*\n');
-  });
-
-  it('share one cause, even if they list the volumes in different orders', () => {
-    const servers = [withOrphans('a', 'b', 'c'), withOrphans('b', 'a', 'c'), withOrphans('c', 'b', 'a')];
-    expect(reportOn(servers).conclusion.causes).toEqual([expect.stringMatching(/^zoo1, zoo2, zoo3: /)]);
-  });
-
-  it('get one restore for each time that they were recreated, the oldest first', () => {
-    const lostZnodes = lostWritesOn('new1', 'old1');
-    const steps = stepsFor(withOrphans('new1', 'new2', 'new3', 'old1', 'old2', 'old3'), lostZnodes);
-    expect(steps.flatMap((step) => /--from-volume (\w+)$/.exec(step)?.[1] ?? [])).toEqual(['old1', 'new1']);
   });
 });
 

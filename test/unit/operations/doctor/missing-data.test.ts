@@ -3,12 +3,14 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { Engine, VolumeMount } from '../../../../src/engine/index.js';
 import { examineVolumes } from '../../../../src/operations/doctor/examine/examine-volumes.js';
 import { createReport, type ServerFacts } from '../../../../src/operations/doctor/index.js';
+import { examineNewData, findDataStart } from '../../../../src/operations/doctor/project/new-data.js';
 import { ContainerAccess, requireAvailable } from '../../../../src/servers/access/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
 import { NO_FILES } from '../../../../src/zookeeper/files/index.js';
 import { FakeEngine, type FakeContainer } from '../../../fakes/fake-engine.js';
 import { DOWN, factsWith, HEALTHY, inside, status } from '../../../support/doctor-facts.js';
 import { readSample } from '../../../support/logs/samples.js';
+import { runAt } from '../../../support/worlds/replaced-logs.js';
 
 const IMAGE = 'zookeeper:3.9';
 /** When the earlier and the current containers first started, in Unix seconds. */
@@ -165,48 +167,49 @@ describe('a new ensemble', () => {
     });
   });
 
-  it("stays healthy next to another project's volumes, which are named only as a guess", async () => {
+  it("stays healthy next to another project's volumes, which are named only as a candidate", async () => {
     await leaveVolume(OLD_DATA, SNAPSHOTS);
     await leaveVolume(OLD_LOGS, LOGS);
     const { state, causes, steps } = await diagnose([await startEmpty(1)]);
     expect({ state, causes }).toEqual({ state: 'healthy', causes: '' });
-    expect(steps[0]).toMatch(/^Nothing, if it is new .* only a guess/);
+    expect(steps[0]).toMatch(/^Nothing, if it is new .* a candidate is .* --dry-run$/);
     expect(steps[0]).toContain(`zkd znode restore / --from-volume ${OLD_DATA} --from-volume ${OLD_LOGS}`);
   });
 
   it.each([
     ['start with the first transaction', 'log.1', true],
     ['start later', 'log.a', false],
-  ])('of ZooKeeper 3.4 gets a guess for logs without a snapshot only if they %s', async (_, log, isGuessed) => {
+  ])('of ZooKeeper 3.4 gets a candidate for logs without a snapshot only if they %s', async (_, log, isNamed) => {
     await leaveVolume(OLD_LOGS, { files: [log] });
     const server = { ...(await startEmpty(1)), ...status({ version: '3.4.13', nodeCount: 4 }), files: undefined };
     const { steps } = await diagnose([server]);
-    expect(steps.join().endsWith(`zkd znode restore / --from-volume ${OLD_LOGS}`)).toBe(isGuessed);
+    expect(steps.join().endsWith(`zkd znode restore / --from-volume ${OLD_LOGS} --dry-run`)).toBe(isNamed);
   });
 
-  it('gets no guess for the first logs alone if their snapshots exist', async () => {
+  it('gets no candidate for the first logs alone if their snapshots exist', async () => {
     await leaveVolume(OLD_DATA, SNAPSHOTS);
     await leaveVolume(OLD_LOGS, { files: ['log.1'] });
-    expect((await diagnose([await startEmpty(1)])).steps.join()).not.toContain('Another guess');
+    expect((await diagnose([await startEmpty(1)])).steps.join()).not.toContain('Another candidate');
   });
 
-  it('gets a guess for each set of volumes, and those with logs come first', async () => {
+  it('gets a candidate for each set of volumes, and those with logs come first', async () => {
     await leaveVolume(OLD_DATA, SNAPSHOTS);
     await leaveVolume(OLD_LOGS, LOGS);
     await leaveVolume('c'.repeat(64), { ...SNAPSHOTS, startedAt: EARLIER + 100 });
     const { steps } = await diagnose([await startEmpty(1), await startEmpty(2)]);
     expect(steps.map((step) => /--from-volume (.)/.exec(step)?.[1])).toEqual(['a', 'c', undefined, undefined]);
+    for (const step of steps.slice(0, 2)) expect(step).toMatch(/ --dry-run$/);
   });
 
-  it('gets the same guess while another zkd reads those volumes', async () => {
+  it('gets the same candidate while another zkd reads those volumes', async () => {
     const mounts = [mount(OLD_DATA, '/search/0', COMPLETE)];
     await engine.createContainer({ name: 'zkd-source-0', image: IMAGE, mounts, labels: { 'zkd.backup-check': '' } });
     expect((await diagnose([await startEmpty(1)])).steps[0]).toContain(OLD_DATA);
   });
 
-  it('gets no guess for a volume that was in use after its own start', async () => {
+  it('gets no candidate for a volume that was in use after its own start', async () => {
     await leaveVolume(OLD_DATA, { ...COMPLETE, writtenAt: CURRENT + 1 });
-    expect((await diagnose([await startEmpty(1)])).steps.join()).not.toContain('guess');
+    expect((await diagnose([await startEmpty(1)])).steps.join()).not.toContain('candidate');
   });
 
   it.each([
@@ -217,7 +220,44 @@ describe('a new ensemble', () => {
     if (!readOnly) await engine.startContainer(await createContainer('other', 9, [shared]));
     const { state, steps } = await diagnose([await startEmpty(1, { ...shared, readOnly })]);
     expect(state).toBe('healthy');
-    expect(steps[0]).toMatch(/only a guess.* --from-container zk1:\/backup\/data$/);
+    expect(steps[0]).toMatch(/a candidate.* --from-container zk1:\/backup\/data --dry-run$/);
+  });
+});
+
+describe('a server with znodes, next to unused volumes', () => {
+  const HOUR = 3600;
+  const nameOf = (age: number): string => String(age).repeat(64);
+  const leaveData = (age: number) =>
+    runAt(0, () => leaveVolume(nameOf(age), { ...COMPLETE, subfolder: '', startedAt: CURRENT - 100 * age }));
+
+  async function concludeAfter(seconds: number) {
+    const server = { ...(await startEmpty(1, { volume: 'own', target: '/data' })), ...status({ nodeCount: 6 }) };
+    const facts = factsWith({}, { servers: [server], voters: 1, nowMs: 1000 * (CURRENT + seconds) });
+    const queryEngine = <T>(query: (engine: Engine) => Promise<T>) => query(engine);
+    const request = { sinceMs: findDataStart(facts) ?? NaN, isLossReported: false };
+    const report = createReport({ ...facts, newData: await examineNewData(facts, request, { queryEngine }) });
+    expect(report.checks, 'the checks, which decide --strict').toEqual(createReport(facts).checks);
+    return { ...report.conclusion, steps: report.conclusion.nextSteps.join('\n') };
+  }
+
+  it('stays healthy, and gets the start of its data and the three newest candidates without a command', async () => {
+    for (const age of [4, 2, 1, 3]) await leaveData(age);
+    const { state, summary, steps } = await concludeAfter(23 * HOUR);
+    expect(state).toBe('healthy');
+    expect(summary).toContain('Its data begins at 1970-01-01 00:33:20 UTC');
+    expect(steps.match(/\d{64}/g)).toEqual([1, 2, 3].map(nameOf));
+    expect(steps).toContain(`${nameOf(1)} (last written at 1970-01-01 00:31:50 UTC)`);
+    expect(steps).not.toContain('zkd znode');
+  });
+
+  it('gets no candidate that was in use after its own start', async () => {
+    await leaveData(0);
+    expect((await concludeAfter(HOUR)).steps).toBe('');
+  });
+
+  it('costs no temporary container after a day', async () => {
+    await leaveData(1);
+    expect([(await concludeAfter(25 * HOUR)).steps, listSearchedMounts()]).toEqual(['', []]);
   });
 });
 
@@ -266,7 +306,7 @@ describe('earlier data on a mount of the container', () => {
     ]);
   });
 
-  it('is a cause below the folder of a server with its own volume, and only a guess on another mount', async () => {
+  it('is a cause below the folder of a server with its own volume, and only a candidate on another mount', async () => {
     const beside = await startEmpty(1, { volume: 'own', target: '/data' }, mount('backup', '/backup', COMPLETE));
     expect(await diagnose([beside])).toMatchObject({ state: 'healthy' });
     expect(await diagnose([await startEmpty(2, mount('moved', '/data', COMPLETE))])).toMatchObject({
@@ -286,10 +326,10 @@ it('logs that have snapshots of their own are not taken for the replaced logs of
 });
 
 describe('a server that has logs but no snapshots', () => {
-  it('gets a copy of the volume that was created with its logs, which is called a guess', async () => {
+  it('gets a copy of the volume that was created with its logs, which is called a candidate', async () => {
     await leaveVolume(OLD_DATA, SNAPSHOTS);
     const { causes, steps } = await diagnose([await crashWithoutSnapshots(1)]);
-    expect(causes).toMatch(/^zk1: \/data was replaced.* unused volume a{12}\. That is a guess[^\n]*$/);
+    expect(causes).toMatch(/^zk1: \/data was replaced.* candidate .* unused volume a{12}, only because[^\n]*$/);
     expect(steps).toEqual([expect.stringMatching(/--volume a{64}:\/old:ro .* --volume zk1-from-a{12}:\/data /)]);
   });
 
@@ -335,10 +375,10 @@ describe('a stopped container with the same port', () => {
     expect(await diagnose([await displace({ files: ['snapshot.0'] })])).toMatchObject({ state: 'healthy' });
   });
 
-  it('is only a guess if it has not tried to start', async () => {
+  it('is only a candidate if it has not tried to start', async () => {
     await createContainer('before', 1, [mount('before', '/data', COMPLETE)]);
     const { state, steps } = await diagnose([await startEmpty(1)]);
     expect(state).toBe('healthy');
-    expect(steps[0]).toMatch(/only a guess.* --from-container before:\/data\/data$/);
+    expect(steps[0]).toMatch(/a candidate.* --from-container before:\/data\/data --dry-run$/);
   });
 });

@@ -236,12 +236,21 @@ describe('start', () => {
     expect(await suggestionsFor(3)).toEqual(['zkd cluster stop other', 'zkd cluster up zk']);
   });
 
+  it('warns and continues if the files of the members cannot be read', async () => {
+    const world = await stoppedWorld();
+    world.engine.failNext('createContainer', new ZkdError('failure', 'no space left on device'));
+    await world.start();
+    expect(world.progressLines.join()).toContain("without a check of the members' files: no space left on device");
+    expect((await world.inventory()).filter((line) => line.endsWith('running'))).toHaveLength(3);
+  });
+
   it('starts nothing after an interruption, and leaves the started members running', async () => {
     const stop = new AbortController();
     let starts = 0;
     const world = await stoppedWorld((engine) =>
       interceptEngine(engine, ({ method }) => {
-        if (method === 'startContainer' && (starts += 1) === 4)
+        // The creation has started three containers, and the check of the files another one.
+        if (method === 'startContainer' && (starts += 1) === 5)
           stop.abort(new ZkdError('interrupted', 'Interrupted by SIGINT'));
       }),
     );

@@ -5,6 +5,7 @@ import { PROGRESS_FILE } from '../../../../../src/cluster/model/names.js';
 import { dataOf, putData } from '../../../../fakes/fake-data.js';
 import { useFakeHostPorts } from '../../../../fakes/fake-host-ports.js';
 import { isListing } from '../../../../fakes/intercepted-engine.js';
+import { snapshotOf } from '../../../../support/data-files.js';
 import { failureOf } from '../../../../support/failure-of.js';
 import { runJson } from '../../../../support/run-command.js';
 import { useQuickTime } from '../../../../support/run/quick-time.js';
@@ -18,11 +19,18 @@ const HEAP = { heapBytes: 512 * 1024 ** 2 };
 /** Lets zkd record the progress: each member lists a snapshot that covers all its transactions. */
 function listFiles({ engine }: World): void {
   const snapshot = 'snapshot.ffff00000000';
+  const content = snapshotOf('tree', { mzxid: 0xffff00000000n, mtime: Date.now() });
   const exec = engine.onExec;
   let seconds = 0;
   engine.onExec = (container, options) => {
     if (!isListing('exec', [container.id, options])) return exec?.(container, options) ?? {};
-    container.files.put({ path: `/data/version-2/${snapshot}`, content: 'tree', mode: 0o644, uid: 1000, gid: 1000 });
+    container.files.put({
+      path: `/data/version-2/${snapshot}`,
+      content,
+      mode: 0o644,
+      uid: 1000,
+      gid: 1000,
+    });
     const progress = container.files.get(PROGRESS_FILE)?.content ?? '';
     seconds += 60;
     return { stdout: Buffer.from(`process 1\ntime ${seconds}\nfile ${snapshot}\nprogress ${progress.toString()}`) };

@@ -25,7 +25,9 @@ const read = async (world: World, path: string, id = 1) =>
   (await world.engine.readFile(`zkd-zk-${id}`, path))?.toString();
 const edit = (world: World, path: string, content: string) =>
   world.engine.writeFiles('zkd-zk-1', [{ path, content, mode: 0o644, uid: 1000, gid: 1000 }]);
-const warningsOf = ({ progressLines }: World) => progressLines.filter((line) => line.startsWith('warning'));
+/** Leaves out the warnings about data files, which this world does not list. */
+const warningsOf = ({ progressLines }: World) =>
+  progressLines.filter((line) => line.startsWith('warning') && !line.includes('could not be verified'));
 
 describe("the files in an image's /conf", () => {
   it('reach every member, also one that joins, and leave no other container behind', async () => {

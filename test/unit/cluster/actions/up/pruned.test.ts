@@ -196,7 +196,8 @@ describe('a pruned ensemble that has keys, but no record of them', () => {
     const world = await createWithoutRecord();
     world.engine.calls.length = 0;
     await world.up({ ...OPTIONS, explicitSettings: { secure: true } });
-    expect(world.engine.calls.filter(({ method }) => method === 'startContainer')).toHaveLength(1);
+    // The other container reads the member's files.
+    expect(world.engine.calls.filter(({ method }) => method === 'startContainer')).toHaveLength(2);
     await prune(world);
     await world.up(OPTIONS);
     expect((await recordOf(world)).security?.step).toBe('only');

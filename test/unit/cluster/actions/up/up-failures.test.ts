@@ -96,6 +96,8 @@ describe('a failure at any engine call of a fresh up', () => {
     await world.up();
     await world.engine.removeContainer('zkd-zk-2', { force: true });
     const before = await world.inventory();
+    // The first container only reads the members' files.
+    world.engine.failNext('startContainer', broken());
     world.engine.failNext('startContainer', broken());
     await failureOf(world.up());
     expect(await world.inventory()).toEqual(before);

@@ -1,0 +1,77 @@
+/** Finds data folders that are the same folder on the engine. Advice that changes files would be wrong there. Pure. */
+import { formatList, pluralize } from '../../../runtime/text/plural.js';
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { formatVolume } from '../causes/storage.js';
+import {
+  checkEachServer,
+  fail,
+  OUTAGE_SYMPTOMS,
+  pass,
+  ranked,
+  warn,
+  type Finding,
+  type OptionalCheck,
+} from '../finding.js';
+import type { FindingName } from '../ids.js';
+import { findActualId, findExpectedId, isAvailable, labelOf, setupOf } from '../members.js';
+import type { ServerFacts } from '../server-facts.js';
+import { findStorage, type FolderStorage } from '../storage.js';
+import { appliesVariables } from '../suggest-change.js';
+import { suggestFolders } from './missing-data.js';
+
+const explains: readonly FindingName[] = [...OUTAGE_SYMPTOMS, 'copies', 'one-ensemble', 'same-data', 'persistence'];
+
+export const checkMounts: OptionalCheck = (facts) => {
+  const shared = reportSharedFolders(facts.servers);
+  if (shared) return shared;
+  const finding = checkEachServer(checkOwnFolders)(facts);
+  return finding.status === 'pass' || facts.servers.length === 0 ? undefined : finding;
+};
+
+/** Returns the dataDir and the dataLogDir. The files of a container that keeps crashing may not have been read. */
+function listFolders(server: ServerFacts): FolderStorage[] {
+  const { ZOO_DATA_DIR: data, ZOO_DATA_LOG_DIR: logs } = appliesVariables(server) ? (server.runtime?.env ?? {}) : {};
+  const folders = setupOf(server)?.dataFolders ?? [data, logs].filter((folder) => folder !== undefined);
+  return folders.map((folder) => findStorage(server, folder)).filter(({ source }) => source !== undefined);
+}
+
+const describeSource = ({ volume, source }: FolderStorage): string =>
+  volume === undefined ? `the folder ${source} of the host` : `the volume ${formatVolume(volume)}`;
+
+function reportSharedFolders(servers: readonly ServerFacts[]): Finding | undefined {
+  // Two addresses may lead to the same container.
+  const containers = [...new Map(servers.map((server) => [labelOf(server), server])).values()];
+  const uses = containers.flatMap((server) => listFolders(server).map((folder) => ({ server, ...folder })));
+  const isShared = (use: (typeof uses)[number]): boolean =>
+    uses.some(({ server, source }) => server !== use.server && source === use.source);
+  const shared = uses.filter(isShared);
+  if (shared.length === 0) return undefined;
+  const sharers = [...new Set(shared.map(({ server }) => server))];
+  const sources = formatList(new Set(shared.map(describeSource)));
+  const cause = `${formatList(sharers.map(labelOf))} share ${sources}, so they write to the same files`;
+  const mountPoints = formatList(new Set(shared.flatMap(({ mountPoint }) => mountPoint ?? [])));
+  return ranked(fail(cause, ...suggestSeparating(sharers, mountPoints)), { rank: 'data', explains });
+}
+
+function suggestSeparating(sharers: readonly ServerFacts[], mountPoints: string): Suggestion[] {
+  const owners = sharers.filter((server) => findActualId(server) === (findExpectedId(server) ?? NaN));
+  const owner = owners.length === 1 && owners[0] ? labelOf(owners[0]) : 'one of them';
+  const save = advice`Save the znodes, because the files may be damaged: ${cmd`zkd znode export / znodes.jsonl`}`;
+  return [
+    ...(sharers.some(isAvailable) ? [save] : []),
+    cmd`docker stop ${sharers.map(labelOf)}`,
+    `Change no file there, and leave the present mounts to ${owner}. Give ${pluralize(sharers.length - 1, 'the other', 'each of the others')} new, empty volumes of its own at ${mountPoints}`,
+    'Start the server that has kept the files first. Then recreate the others one at a time, because empty servers can elect each other',
+  ];
+}
+
+/** ZooKeeper accepts one folder for both kinds of files, but only under one path. */
+function checkOwnFolders(server: ServerFacts): Finding {
+  const [data, logs] = listFolders(server);
+  if (!data || !logs || data.source !== logs.source || data.folder === logs.folder)
+    return pass('its folders are separate');
+  const cause = `${data.folder} and ${logs.folder} are both ${describeSource(data)}, so ZooKeeper refuses to start on the files that it has written there`;
+  const report = isAvailable(server) ? warn : fail;
+  const fixes = suggestFolders(server, data.folder, data.folder);
+  return ranked(report(cause, ...fixes), { rank: isAvailable(server) ? 'fact' : 'data', explains });
+}

@@ -1,0 +1,128 @@
+/** The doctor checks the mounts of a container before it advises a change of files. */
+import { describe, expect, it } from 'vitest';
+import type { Engine } from '../../../../src/engine/index.js';
+import { suggestOwnership } from '../../../../src/operations/doctor/causes/obstacles.js';
+import { suggestResync } from '../../../../src/operations/doctor/checks/set-aside.js';
+import { examineSharers } from '../../../../src/operations/doctor/examine/examine-volumes.js';
+import { createReport, type ServerFacts } from '../../../../src/operations/doctor/index.js';
+import { analyzeLog } from '../../../../src/servers/server-log/index.js';
+import { FakeEngine } from '../../../fakes/fake-engine.js';
+import { DOWN, factsWith, HEALTHY, inside, RUNTIME } from '../../../support/doctor-facts.js';
+
+const IMAGE = 'zookeeper';
+const ZOO_SERVERS = [1, 2, 3].map((id) => `server.${id}=zoo${id}:2888:3888;2181`).join(' ');
+const SHARED = { '/data': 'data', '/datalog': 'logs' };
+
+/** Returns a stopped container with the myid 1. A source that starts with a slash is on the host. */
+function serverWith(id: number, mountSources: Record<string, string>, dataDir = '/data'): ServerFacts {
+  const mounts = Object.entries(mountSources);
+  const named = mounts.filter(([, source]) => !source.startsWith('/'));
+  const container = {
+    image: IMAGE,
+    startedAtMs: 0,
+    finishedAtMs: 0,
+    isRestarting: false,
+    healthCheckOutput: '',
+    volumes: Object.fromEntries(named.map(([target, source]) => [target, source.replace(/\/.*/, '')])),
+    bindMounts: mounts.filter((mount) => !named.includes(mount)).map(([target]) => target),
+    mountSources,
+  };
+  const env = { ZOO_SERVERS, ZOO_CONF_DIR: '/conf', ZOO_DATA_DIR: dataDir };
+  return {
+    ...DOWN,
+    name: `zoo${id}:2181`,
+    processFacts: inside({ myid: 1, dataDir, dataLogDir: '/datalog' }).processFacts,
+    disks: undefined,
+    runtime: { ...RUNTIME, name: `zoo${id}`, state: 'stopped', exitCode: 1, env, container },
+  };
+}
+
+function examine(...servers: ServerFacts[]) {
+  const { conclusion, checks } = createReport(factsWith({}, { servers, voters: 3 }));
+  const steps = [...conclusion.nextSteps, ...checks.flatMap(({ cures }) => cures)].join('\n');
+  return { causes: conclusion.causes, steps, status: checks.find(({ id }) => id === 'mounts')?.status };
+}
+
+describe('members that share their folders', () => {
+  it.each([
+    ['the volume data and the volume logs', SHARED],
+    ['the folder /srv/zk of the host', { '/data': '/srv/zk' }],
+  ])('on %s get volumes of their own, and no new myid', (sources, mounts) => {
+    const { causes, steps, status } = examine(...[1, 2, 3].map((id) => serverWith(id, mounts)));
+    expect([status, causes]).toEqual(['fail', [expect.stringContaining(`zoo1, zoo2 and zoo3 share ${sources}`)]]);
+    expect(steps).toContain('leave the present mounts to zoo1');
+    expect(steps).not.toMatch(/myid|docker start/);
+  });
+
+  it.each([
+    ['subfolders of one volume', (id: number) => serverWith(id, { '/data': 'data' }, `/data/${id}`)],
+    ['subpaths of one volume', (id: number) => serverWith(id, { '/data': `data/${id}` })],
+    ['the folders of their own containers', (id: number) => serverWith(id, {})],
+    ['two addresses of one container', (id: number) => ({ ...serverWith(1, SHARED), name: `host${id}:2181` })],
+  ])('are not assumed for %s', (_, create) => {
+    expect(examine(create(1), create(2)).status).toBeUndefined();
+  });
+});
+
+describe('one volume at both /data and /datalog', () => {
+  const server = serverWith(1, { '/data': 'both', '/datalog': 'both' });
+
+  it('gets one path for both, and no move onto itself', () => {
+    const lines = ['ERROR - Unable to access datadir, exiting abnormally', 'Log directory has snapshot files'];
+    const log = analyzeLog(
+      lines.map((line) => ({ line })),
+      { state: 'stopped' },
+    );
+    const { status, steps } = examine({ ...server, log });
+    expect(status).toBe('fail');
+    expect(steps).toContain('ZOO_DATA_LOG_DIR=/data');
+    expect(steps).not.toContain('Move the log');
+  });
+
+  it('is a warning while its first process serves', () => {
+    expect(examine({ ...HEALTHY, processFacts: server.processFacts, runtime: server.runtime }).status).toBe('warn');
+  });
+});
+
+describe('a wrong myid', () => {
+  it('is corrected on a volume that the server has to itself', () => {
+    expect(examine(serverWith(2, SHARED)).steps).toContain('docker cp myid zoo2:/data/myid');
+  });
+
+  it('is not copied over a file that is mounted from the host', () => {
+    const { steps } = examine(serverWith(2, { ...SHARED, '/data/myid': '/srv/myid' }));
+    expect(steps).toContain('Mount a file of its own that contains 2');
+    expect(steps).not.toContain('docker cp');
+  });
+
+  it('is not written to a volume that a server outside the target uses', async () => {
+    const engine = new FakeEngine();
+    engine.addImage(IMAGE);
+    const mounts = [{ volume: 'data', target: '/data' }];
+    await engine.startContainer(await engine.createContainer({ name: 'zoo1', image: IMAGE, mounts }));
+    const queryEngine = <T>(query: (engine: Engine) => Promise<T>) => query(engine);
+    const { steps } = examine(...(await examineSharers([serverWith(2, SHARED)], { queryEngine })));
+    expect(steps).toContain('zoo2 shares a volume with zoo1');
+    expect(steps).not.toContain('docker cp');
+  });
+});
+
+describe('a helper container', () => {
+  const withDisks = (mounts: Record<string, string>): ServerFacts => ({
+    ...serverWith(1, mounts),
+    disks: ['/data', '/datalog'].map((folder) => ({ folder, freeBytes: 1, usedBytes: 1 }) as never),
+  });
+
+  it.each([
+    ['are on volumes', SHARED, true],
+    ["are in the server's own layer", { '/data': 'data' }, false],
+    ['are mount points', { '/data/version-2': 'data', '/datalog/version-2': 'logs' }, false],
+  ])('renames folders that %s: %j, %s', (_, mounts, isRenamed) => {
+    expect(suggestResync(withDisks(mounts), factsWith({})).join().includes('mv /data')).toBe(isRenamed);
+  });
+
+  it('changes the owner of only the folders that it sees', () => {
+    expect(suggestOwnership(withDisks({ '/data': 'data' }))?.join()).toContain('chown -R zookeeper /data &&');
+    expect(suggestOwnership(withDisks({}))).toBeUndefined();
+  });
+});
