@@ -107,7 +107,15 @@ escape() { printf '%s\n' "$1" | sed 's/["$`\\]/\\&/g'; }
 # write_command FOLDER: prints a script that starts this version. It is faster than a link, which the launcher follows.
 write_command() {
   libexec=$(escape "$1/libexec")
-  printf '#!/bin/sh\nexec "%s/node" -- "%s/zkd/bin/run.js" "$@"\n' "$libexec" "$libexec"
+  cat <<'SCRIPT'
+#!/bin/sh
+# dash drops variables with names such as db.url, so zkd gets them in one that it keeps. Linux limits its length.
+if LC_ALL=C command -p grep -qsvz '^[A-Za-z_][A-Za-z0-9_]*=' /proc/$$/environ 2>/dev/null; then
+  zkd_dropped=$(LC_ALL=C command -p grep -avz '^[A-Za-z_][A-Za-z0-9_]*=' /proc/$$/environ | command -p base64)
+  if [ ${#zkd_dropped} -lt 130000 ]; then export ZKD_DROPPED_VARIABLES="$zkd_dropped"; fi
+fi
+SCRIPT
+  printf 'exec "%s/node" -- "%s/zkd/bin/run.js" "$@"\n' "$libexec" "$libexec"
 }
 
 # unpack FOLDER: creates the folder of a version, but only if that version is intact and runs here.

@@ -5,9 +5,11 @@ import { fileURLToPath } from 'node:url';
 import { settings } from '@oclif/core/settings';
 import type { CommandContext } from './cli/command-context.js';
 import { setAccountFallbacks } from './cli/input/account-variables.js';
+import { restoreDroppedVariables } from './cli/input/dropped-variables.js';
 import { recordInitialDescriptors } from './runtime/process/inherited-descriptors.js';
 
 recordInitialDescriptors();
+restoreDroppedVariables(process.env);
 
 // On SIGUSR1, Node would open its debugger and continue. Exit like any other program, unless a command handles it.
 process.on('SIGUSR1', () => {

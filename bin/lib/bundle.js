@@ -17,7 +17,7 @@ const COMMON_FILES = {
     'src/runtime/async/pause.ts',
     'src/runtime/process/listen-to-signals.ts',
     'src/runtime/process/inherited-descriptors.ts',
-    'src/cli/input/account-variables.ts',
+    'src/cli/input/(account|dropped)-variables.ts',
     'first-use:(node:.+|https)',
   ],
   processes: [

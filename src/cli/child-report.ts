@@ -7,12 +7,18 @@ import { open, type FileHandle } from 'node:fs/promises';
 import { messageOf, ZkdError } from '../errors.js';
 import type { Failure } from './failure.js';
 import { ignoreError } from '../runtime/ignore-error.js';
+import { parseStoredObject } from '../runtime/stored-format.js';
 
 /** The document that `--result` writes. */
 export interface ChildResult {
   /** Whether the exit code is zkd's own or the child's. */
   readonly source: 'zkd' | 'child';
   readonly code: number;
+}
+
+function isResult(text: string): boolean {
+  const { source, code } = parseStoredObject(text) ?? {};
+  return (source === 'zkd' || source === 'child') && typeof code === 'number';
 }
 
 /** The writer of the `--result` file. It writes nothing if no file was requested. */
@@ -33,6 +39,14 @@ export class ChildReport {
     } catch (error) {
       throw new ZkdError('usage', `Cannot write the --result file: ${messageOf(error)}`, { cause: error });
     }
+  }
+
+  /** Opens the file after a failure that came before {@link open}, if it shows an earlier run. Never rejects. */
+  async openIfOutdated(path: string | undefined): Promise<void> {
+    if (this.#file || !path) return;
+    const { isOldReport } = await import('./old-report.js');
+    if (!(await isOldReport(path, isResult))) return;
+    await this.open(path).catch(ignoreError('The command has already failed with a more important error'));
   }
 
   /** Writes the result, and adopts the child's exit code. */

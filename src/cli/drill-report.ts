@@ -8,6 +8,7 @@ import { dirname } from 'node:path';
 import type { DrillProgress, DrillResult, ScenarioResult } from '../cluster/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { checkCreatable } from '../runtime/check-writable.js';
+import { isOldReport } from './old-report.js';
 import { renderJunit } from './render/drill.js';
 import { createFolders, SHARED_FOLDER_MODE } from '../runtime/folders.js';
 import { ignoreError } from '../runtime/ignore-error.js';
@@ -27,6 +28,13 @@ export async function checkReportFile(file: string): Promise<void> {
   if (existing?.isDirectory()) throwUnwritable(new Error('It is a folder'));
   const check = existing ? access(file, constants.W_OK) : checkCreatable(dirname(file));
   await check.catch(throwUnwritable);
+}
+
+/** Replaces the report of an earlier drill with one of a drill that has not started. Never rejects. */
+export async function replaceOldJunitReport(file: string, cluster: string, cause = NOT_FINISHED): Promise<void> {
+  if (!(await isOldReport(file, (text) => text.includes('<testsuite name="zkd cluster drill')))) return;
+  const xml = renderJunit({ cluster, scenarios: [], tookMs: 0 }, { cause, remaining: ['start'] });
+  await writeFile(file, xml).catch(ignoreError('A drill that gets further reports that it cannot write the file'));
 }
 
 /** Runs a drill, and updates the report after each scenario. */

@@ -81,7 +81,7 @@ const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
   },
   'cluster:logs': { line: '--export ~/logs', rejected: '--export ~/data' },
   'cluster:purge': {
-    line: '',
+    line: '--keep 3',
     rejected: '--cluster other',
     asks: true,
     async prepare(world) {

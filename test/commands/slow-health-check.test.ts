@@ -76,7 +76,7 @@ describe('an extended wait', () => {
   it('is announced, and ends soon after the container has become unhealthy', async () => {
     reportAfter(40_000, 'unhealthy');
     const { exitCode, stderr, tookMs } = await zkd(RUN);
-    expect(exitCode).toBe(7);
+    expect(exitCode).toBe(10);
     expect(stderr).toMatch(/has no result yet.*web-1: it is unhealthy/s);
     expect(tookMs).toBeLessThan(50_000);
   });
@@ -92,7 +92,7 @@ describe('an extended wait', () => {
     const { engine } = world;
     engine.onStart = ({ id }) => void setTimeout(() => engine.exit(id, 1), 12_000);
     const { exitCode, tookMs } = await zkd(`${RUN} --restart unless-stopped`);
-    expect(exitCode).toBe(7);
+    expect(exitCode).toBe(10);
     expect(tookMs).toBeLessThan(50_000);
   });
 });

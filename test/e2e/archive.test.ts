@@ -89,6 +89,18 @@ it('the launcher of an unpacked archive works through a relative link to a link'
   expect((await execa(join(links, 'zkd'), ['--version'])).stdout).toMatch(/^zkd\//);
 });
 
+it('a command gets variables whose names the shell of the launcher does not accept', async () => {
+  const { cluster } = await ensembles.share(1);
+  const variables = { 'db.url': 'jdbc:x?a=b', 'two-lines': 'first\nSECOND=é' };
+  const print = [process.execPath, '--print', 'JSON.stringify(process.env)'];
+  for (const launcher of [program, join(installed, 'bin/zkd')]) {
+    const args = ['lock', 'run', '/variables', '--connect', cluster.connect, '--', ...print];
+    const env = JSON.parse((await execa(launcher, args, { env: variables })).stdout) as object;
+    expect(env).toMatchObject(variables);
+    expect(env).not.toHaveProperty('ZKD_DROPPED_VARIABLES');
+  }
+});
+
 describe('the installer', () => {
   async function expectRejected(from: string, problem: string, env = {}): Promise<void> {
     const before = await readdir(join(home, '.local/lib/zkd'));

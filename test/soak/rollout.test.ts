@@ -107,9 +107,10 @@ it('no request fails in ten rollouts of a variable, while scaling, or in an undo
   for (const replicas of [3, 1]) {
     await succeed(change('--replicas', String(replicas)), here.only);
     await expectVersion('v10', replicas);
-    await succeed(change('--undo'), here.only);
-    await expectVersion('v10', 2);
   }
+  await succeed(change('--undo'), here.only);
+  await expectVersion('v9', 1);
+  await succeed(change('--env', 'VERSION=v10', '--replicas', '2'), here.only);
   for (const [call, ...flags] of [
     [/^DELETE/, '--env', 'VERSION=killed'],
     [/containers\/create/, '--replicas', '3'],
@@ -150,7 +151,7 @@ it('no request fails if the new image does not work, zkd is killed, or two rollo
     ['broken', 'code 1'],
   ] as const) {
     expect(await zkd([...rollout(version), '--timeout', '10s'], here.only)).toMatchObject({
-      exitCode: 7,
+      exitCode: 10,
       stderr: expect.stringContaining(cause) as string,
     });
     await expectAll(0);

@@ -54,7 +54,7 @@ it('two containers never run on one volume, even if the new one fails or zkd is 
   let other = 'b';
   for (const call of [/containers\/create/, /\/stop/, /containers\/.*\/start/, /^DELETE/]) {
     expect(await here.endAt(call, rollout('broken'), 'SIGKILL')).toBe(137);
-    expect(await zkd(rollout('broken'), here.only)).toMatchObject({ exitCode: 7 });
+    expect(await zkd(rollout('broken'), here.only)).toMatchObject({ exitCode: 10 });
     await expectServing(current);
     expect(await here.endAt(call, rollout(other), 'SIGKILL')).toBe(137);
     await succeed(rollout(other), here.only);

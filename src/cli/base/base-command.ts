@@ -74,6 +74,7 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
     const words = takesText && invocation.child ? [...argv, '--', ...invocation.child] : argv;
     const parsed = await parseInput(input as unknown as Input<F, B, A>, (adapted) => super.parse(adapted, words));
     Object.assign(parsed.flags, shell?.target.flags);
+    Object.assign(parsed.flags, this.resolveFlags(parsed.flags));
     this.input = { ...parsed.args, ...parsed.flags };
     output.suggestions.target = readTarget(invocation, env, shell?.target.forSuggestions);
     for (const flag of await this.prepareTemplate(this.isChanging)) Object.assign(parsed.flags, { [flag]: true });
@@ -89,6 +90,11 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
     await this.#targets.selectEnsemblesOfMembers();
     await this.#setUpConfirmations(parsed.args);
     return parsed;
+  }
+
+  /** Returns the final values of flags that depend on each other. It is called before anything reads them. */
+  protected resolveFlags(flags: object): object {
+    return flags;
   }
 
   /** `--json`, which oclif handles itself, and the flags that a line of `znode shell` gets from the shell. */

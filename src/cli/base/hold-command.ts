@@ -12,10 +12,10 @@ import {
 } from '../../services/recipes/index.js';
 import { findProcessTableError } from '../../runtime/process/process-table.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
-import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
 import { type ChildResult } from '../child-report.js';
 import type { Failure } from '../failure.js';
 import { rejectOnWindows } from '../native-windows.js';
+import { createHolder } from './holder.js';
 import { SessionCommand } from './session-command.js';
 
 /** The document that `--result` writes. */
@@ -30,8 +30,7 @@ export interface HoldResult extends ChildResult {
 }
 
 export abstract class HoldCommand<Result extends object> extends SessionCommand<Result> {
-  readonly #watchdogs: Watchdog[] = [];
-  #hasNamedTarget = false;
+  readonly #holders: HolderContext[] = [];
   #skipsIfHeld = false;
   #hasConflict = false;
   protected override runsUntilInterrupted = true;
@@ -41,43 +40,28 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
   /** `waitMs` limits the wait in the queue, or is null if there is no limit. */
   protected holder(waitMs: number | null): HolderContext {
     this.#skipsIfHeld = this.exitsAsChild && waitMs === 0;
-    return {
-      env: this.context.env,
-      sessions: this.sessions,
-      report: this.childReport,
-      connect: () => this.sessions.connect(),
+    const { context, sessions, signals, output, childReport } = this;
+    const holder = createHolder({
+      context,
+      sessions,
+      signals,
+      output,
+      childReport,
       interruption: () => this.interruption(),
-      handOverSignals: () => this.signals.handOver(),
-      startWatchdog: async () => {
-        const watchdog = await this.context.startWatchdog((text) => this.output.printWarning(text));
-        this.#watchdogs.push(watchdog);
-        return watchdog;
-      },
-      closeWatchdogs: () => this.#closeWatchdogs(),
+      isSilent: this.conflictExitCode === 0,
       onWait: () => this.#explainTimeout(waitMs),
       onConflict: () => {
         this.#hasConflict = true;
       },
-      info: (text) => this.#reportProgress(text),
-      warn: (text) => this.output.printWarning(text),
-      reportError: (text) => this.output.printError(text),
-    };
+    });
+    this.#holders.push(holder);
+    return holder;
   }
 
-  /** Users of other tools expect `--timeout` to limit the wait for the lock. */
+  /** Users of other tools expect `--timeout` to limit the wait for the leadership, as it does for a lock. */
   #explainTimeout(waitMs: number | null): void {
     if (!this.invocation.isExplicit('timeout') || waitMs !== null) return;
     this.output.printInfo('--timeout limits only the wait for ZooKeeper. To limit the wait in the queue, use --wait');
-  }
-
-  /**
-   * Prints a progress message. The first message also names the target ensemble. The target is not printed as a
-   * separate message, because cron sends a mail for any output.
-   */
-  #reportProgress(text: string): void {
-    if (this.conflictExitCode === 0) return;
-    this.output.printInfo(this.#hasNamedTarget ? text : this.output.withTarget(text));
-    this.#hasNamedTarget = true;
   }
 
   /** Throws `refused` if zkd would be unable to stop the command's processes after losing the lock. */
@@ -134,10 +118,6 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
 
   override async finally(): Promise<void> {
     await super.finally();
-    this.#closeWatchdogs();
-  }
-
-  #closeWatchdogs(): void {
-    for (const watchdog of this.#watchdogs.splice(0)) watchdog.close();
+    for (const holder of this.#holders) holder.closeWatchdogs();
   }
 }

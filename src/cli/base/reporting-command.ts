@@ -21,6 +21,7 @@ import { restoreAccountVariables } from '../input/account-variables.js';
 import { normalizeBooleanVariables } from '../input/boolean-variables.js';
 import { removeCarriageReturns } from '../input/carriage-returns.js';
 import { readInvocation, type FlagDefinitions, type Invocation } from '../input/invocation.js';
+import { findRawValue } from '../input/raw-value.js';
 import { Output } from '../output/output.js';
 import type { CompiledTemplate } from '../output/template/compile.js';
 import { asLine } from '../terminal/style.js';
@@ -195,7 +196,14 @@ export abstract class ReportingCommand extends Command {
     if (!isNormalEnd) this.output.printFailure(failure, error);
     if (this.context.env['ZKD_DEBUG']) this.context.stderr.write(`${formatStack(failure, error)}\n`);
     process.exitCode = exitCode;
+    await this.replaceOldReport(failure);
     if (this.exitsAsChild) await this.reportFailure(failure, isNormalEnd);
+  }
+
+  /** Keeps the command's report file from showing an earlier run after a failure. The flags may be unparsed. */
+  protected async replaceOldReport(_failure: Failure): Promise<void> {
+    if (!this.invocation.accepts('result')) return;
+    await this.childReport.openIfOutdated(findRawValue(this.argv, 'result') ?? this.context.env['ZKD_RESULT']);
   }
 
   override async finally(): Promise<void> {
@@ -207,7 +215,7 @@ export abstract class ReportingCommand extends Command {
 
   /** Returns the code with which the command exits after this failure. */
   protected exitCodeOf({ exitCode }: Failure<Suggestion>): number {
-    const base = this.exitsAsChild ? ownExitBase(this.argv, this.context.env) : 0;
+    const base = this.invocation.accepts('own-exit-base') ? ownExitBase(this.argv, this.context.env) : 0;
     return base + exitCode;
   }
 

@@ -99,7 +99,7 @@ function translateGroup(word: string, next: string | undefined, known: KnownFlag
   const rest = word.slice(2);
   if (known.own.get(flag) === true) return { words: [word], includesNext: false };
   // Only a number is taken for the value of an alias, because `-user` is hardly `-u ser`.
-  if (/^\d/.test(rest)) return translateFlag({ flag, attached: rest }, next, known);
+  if (/^\+?\.?\d/.test(rest)) return translateFlag({ flag, attached: rest }, next, known);
   const first = translateFlag({ flag, attached: undefined }, undefined, known);
   const others = first && translateWord(`-${rest}`, next, known);
   return others && { ...others, words: [...first.words, ...others.words] };

@@ -70,6 +70,7 @@ export class Output {
   readonly #readerGone = new AbortController();
   #hasWrittenResult = false;
   #progress: Progress | undefined;
+  #waitsForReaders = true;
 
   constructor(options: OutputOptions) {
     const { context, invocation, isJson } = options;
@@ -352,12 +353,17 @@ export class Output {
     this.printInfo(`Dry run${target}: nothing was changed${cause}.`);
   }
 
+  /** Makes {@link abandonUnread} apply without a signal, for a command that forwards its signals. */
+  stopWaitingForReaders(): void {
+    this.#waitsForReaders = false;
+  }
+
   /** After a signal, exits the process soon even if the reader has not read the remaining output. */
   abandonUnread(): void {
-    const { stdout, shell } = this.#context;
-    const isUnread = (stdout.writableLength ?? 0) > 0;
-    if (this.#options.getSignal()?.aborted && isUnread && !shell)
-      setTimeout(() => process.exit(), UNREAD_OUTPUT_TIMEOUT_MS).unref();
+    const { stdout, stderr, shell } = this.#context;
+    const isUnread = [stdout, stderr].some(({ writableLength = 0 }) => writableLength > 0);
+    const isInHurry = !this.#waitsForReaders || this.#options.getSignal()?.aborted;
+    if (isInHurry && isUnread && !shell) setTimeout(() => process.exit(), UNREAD_OUTPUT_TIMEOUT_MS).unref();
   }
 
   /**

@@ -2,6 +2,7 @@
 import {
   contenderName,
   isLongName,
+  MINIMUM_HOLD_NODE,
   REVOKE_REQUEST,
   shortenName,
   withJob,
@@ -122,6 +123,7 @@ function describeWait({ waitsFor }: Contender, lines: readonly Line[]): string {
   const first = waitsFor[0];
   const last = waitsFor.at(-1);
   if (first === undefined || last === undefined) return '';
+  if (nodeName(first) === MINIMUM_HOLD_NODE) return 'waits for the minimum hold';
   const markOf = (node: string): string =>
     lines.find(({ contender }) => contender.node === node)?.mark ?? nodeName(node).slice(-10);
   if (markOf(first) === '●') return `waits for the ${pluralize(waitsFor.length, 'holder')}`;

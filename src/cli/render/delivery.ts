@@ -10,6 +10,7 @@ const OUTCOME_LABELS: Readonly<Record<DeliveryOutcome['outcome'], string>> = {
   unchanged: 'already has',
   failed: 'failed',
   waiting: 'not started',
+  'rolled-back': 'rolled back',
 };
 
 /** Formats one line, such as `web-1: delivered /etc/app.conf`. */
@@ -51,8 +52,8 @@ function describeNotification(after: AfterDelivery): string {
   }
 }
 
-function noteOf({ inStep, problem, applied }: TargetStatus, style: Style): string {
-  if (inStep) return '';
+function noteOf({ inStep, problem, applied, condition }: TargetStatus, style: Style): string {
+  if (inStep) return condition === undefined ? '' : style.warning(`it has the file, but ${condition}`);
   if (problem !== null) return style.bad(problem);
   return style.warning(applied === null ? 'never delivered' : 'out of date');
 }

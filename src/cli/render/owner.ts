@@ -24,7 +24,7 @@ export function shownCauseOf({ pod, certainty, cause }: Owner): string | null {
 export function describeOwner({ container, pod, certainty, address, declared, cause }: Owner): string {
   if (pod) return `pod ${pod.namespace}/${pod.name}`;
   const service = container?.service == null ? '' : ` [${container.service}]`;
-  const declaredName = declared && formatProcess(declared);
+  const declaredName = declared && (declared.jobContainer ?? formatProcess(declared));
   const name = container ? `${container.name}${service}` : declaredName || (address ?? '-');
   const state = container && container.state !== 'running' && container.state !== null ? ` (${container.state})` : '';
   if (certainty === 'exact') return `${name}${state}`;

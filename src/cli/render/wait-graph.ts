@@ -16,6 +16,8 @@ function labelSessions({ graph, contended }: GraphReport): Map<string, string> {
   const allNames = new Map<string, string[]>();
   for (const [session, names] of contended.flatMap(({ holders, waiters }) => [...holders, ...waiters]))
     allNames.set(session, [...new Set([...(allNames.get(session) ?? []), ...names])]);
+  const nested = (graph.nestedWaits ?? []).flatMap(({ outer, inner }) => [outer, inner]);
+  for (const session of nested) allNames.set(session, allNames.get(session) ?? []);
   return new Map(Array.from(allNames, ([session, names]) => [session, describeSession(graph, session, names)]));
 }
 
@@ -29,14 +31,19 @@ export function renderWaitGraph(report: GraphReport, style: Style): string[] {
   const { graph, contended } = report;
   const labels = labelSessions(report);
   const waits = contended.flatMap((lock) => (isCrowded(lock) ? renderContenders : renderPairs)(lock, graph, style));
-  const deadlocks = graph.deadlocks.map((sessions) => sessions.map((session) => labels.get(session) ?? session));
-  return [...waits, ...deadlocks.map((sessions) => `${style.bad('deadlock')}: ${sessions.join(', ')}`)];
+  const labelOf = (session: string): string => labels.get(session) ?? session;
+  const nestedWaits = (graph.nestedWaits ?? []).map(
+    ({ outer, inner }) => `${labelOf(outer)} ${style.faint('waits for its command')} ${labelOf(inner)}`,
+  );
+  const deadlocks = graph.deadlocks.map((sessions) => sessions.map(labelOf));
+  return [...waits, ...nestedWaits, ...deadlocks.map((sessions) => `${style.bad('deadlock')}: ${sessions.join(', ')}`)];
 }
 
 /** Returns one line for each pair of a waiter and a holder. */
 function renderPairs({ lock, waiters, holders, orphans }: ContendedLock, graph: GraphResult, style: Style): string[] {
   return [...waiters].flatMap(([waiter, waiterNames]) => {
     const start = `${describeSession(graph, waiter, waiterNames)} ${style.faint('waits for')}`;
+    if (holders.size + orphans.length === 0) return [`${start} the minimum hold ${style.faint(`at ${lock}`)}`];
     const sessionLines = Array.from(holders, ([holder, holderNames]) => {
       const location = style.faint(`at ${lock}${waiter === holder ? ' (same session)' : ''}`);
       return `${start} ${describeSession(graph, holder, holderNames)} ${location}`;
@@ -63,6 +70,9 @@ const quote = (text: string): string => `"${escapeLine(text).replace(/[\\"]/g, '
 const formatAttributes = (label: string, isRed: boolean): string =>
   `[label=${quote(label)}${isRed ? ', color=red' : ''}]`;
 
+const drawArrow = (from: string, to: string, label: string, isRed: boolean): string =>
+  `  ${quote(from)} -> ${quote(to)} ${formatAttributes(label, isRed)};`;
+
 /** Returns the graph as the lines of a Graphviz file. */
 export function renderDot(report: GraphReport): string[] {
   const deadlocked = new Set(report.graph.deadlocks.flat());
@@ -71,7 +81,10 @@ export function renderDot(report: GraphReport): string[] {
     ([session, label]) => `  ${quote(session)} ${formatAttributes(label, deadlocked.has(session))};`,
   );
   const arrows = report.contended.flatMap((lock, index) => drawWaits(lock, `lock ${index + 1}`, deadlocked));
-  return ['digraph locks {', ...nodes.sort(), ...arrows, '}'];
+  const nestedArrows = (report.graph.nestedWaits ?? []).map(({ outer, inner }) =>
+    drawArrow(outer, inner, 'runs', deadlocked.has(outer) && deadlocked.has(inner)),
+  );
+  return ['digraph locks {', ...nodes.sort(), ...arrows, ...nestedArrows, '}'];
 }
 
 /** Draws an arrow from each waiter to each holder. At a crowded lock, all arrows lead through a box with this id. */
@@ -79,8 +92,6 @@ function drawWaits(contended: ContendedLock, boxId: string, deadlocked: Readonly
   const waiters = [...contended.waiters.keys()];
   const holders = [...contended.holders.keys(), ...contended.orphans];
   const isDeadlocked = (session: string): boolean => deadlocked.has(session);
-  const drawArrow = (from: string, to: string, label: string, isRed: boolean): string =>
-    `  ${quote(from)} -> ${quote(to)} ${formatAttributes(label, isRed)};`;
   if (!isCrowded(contended)) {
     const isRed = (waiter: string, holder: string): boolean =>
       waiter !== holder && [waiter, holder].every(isDeadlocked);

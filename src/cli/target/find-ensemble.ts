@@ -7,7 +7,7 @@ import { mayBeOnEngine, type Target } from './target.js';
 
 /**
  * Returns the ensemble that serves the target's requests. For addresses, that is the only ensemble with a running
- * member there. Without an engine there is none.
+ * member there. Without an engine, no ensemble is found.
  */
 export async function findServingEnsemble(target: Target, context: TargetContext): Promise<string | undefined> {
   if (target.kind === 'ensemble') return target.cluster;

@@ -1,6 +1,9 @@
 import { boolean, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { checkReportFile, withJunitReport } from '../../cli/drill-report.js';
+import { checkReportFile, replaceOldJunitReport, withJunitReport } from '../../cli/drill-report.js';
+import type { Failure } from '../../cli/failure.js';
+import { findRawValue } from '../../cli/input/raw-value.js';
+import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import { setExitCode } from '../../cli/exit-code.js';
 import { requiredClusterArgument } from '../../cli/flags/target/cluster.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
@@ -65,10 +68,15 @@ A COMMAND runs once per scenario, with the variables of "cluster env". It must s
     }),
   };
 
+  /** The name of the ensemble in the report. */
+  #reportedName = 'NAME';
+  #hasStarted = false;
+
   async run(): Promise<DrillResult> {
     const parsed = await this.parse(ClusterDrill);
     const { flags } = parsed;
     const name = this.requireClusterName(parsed);
+    this.#reportedName = name;
     const child = readChildCommand(flags, this.invocation, this.output, this.context);
     const warn = (text: string): void => this.output.printWarning(text);
     const testedCommand = child && { ...child, startWatchdog: () => this.context.startWatchdog(warn) };
@@ -82,10 +90,12 @@ A COMMAND runs once per scenario, with the variables of "cluster env". It must s
     const limits = { faultDurationMs: flags.hold, maxOutageMs: flags['max-outage'], timeoutMs: flags.timeout };
     const { junit } = flags;
     if (junit !== undefined) await checkReportFile(junit);
+    if (junit !== undefined && !this.isDryRun) await replaceOldJunitReport(junit, name);
     const context = { ...(await this.upContext()), openSession: this.context.openSession };
     const plan = await planDrill({ name, scenarios, testedCommand, waitsForReady, ...limits }, context);
     const names = scenarios.map((scenario) => scenario.name);
     const drill = async (onProgress?: DrillProgress): Promise<DrillResult> => {
+      this.#hasStarted = true;
       const finished = await plan.apply(onProgress);
       this.output.printReport(renderDrill(finished, this.output.layout));
       return finished;
@@ -100,5 +110,12 @@ A COMMAND runs once per scenario, with the variables of "cluster env". It must s
     if (!result.passed) setExitCode('negative');
     if (!plan.isTemporary) this.output.suggestNext(cmd`zkd cluster trace ${name}`);
     return result;
+  }
+
+  protected override async replaceOldReport({ message }: Failure): Promise<void> {
+    const { env } = this.context;
+    const file = findRawValue(this.argv, 'junit') ?? env['ZKD_JUNIT'];
+    const isDryRun = this.invocation.isExplicit('dry-run') || parseBoolean(env['ZKD_DRY_RUN'] ?? '') === true;
+    if (file && !isDryRun && !this.#hasStarted) await replaceOldJunitReport(file, this.#reportedName, message);
   }
 }

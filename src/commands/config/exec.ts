@@ -135,6 +135,7 @@ export default class ConfigExec extends SessionCommand<ExecResult> {
       const request: RunWithKeysRequest = {
         command,
         env: pristine ? {} : context.env,
+        isPristine: pristine,
         hasOwnGroup: context.stdin.isTTY !== true,
         prefix: prefixes,
         upcase,

@@ -2,27 +2,31 @@ import { boolean } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
-import { deliveryFlags, deliveryRulesOf, desiredTargetsOf } from '../../cli/flags/config/delivery.js';
+import { deliveryFlags, deliveryRulesOf } from '../../cli/flags/config/delivery.js';
 import { prefixesArgument } from '../../cli/flags/config/keys.js';
 import { registryFlag } from '../../cli/flags/services/registry.js';
 import { settleFlag } from '../../cli/flags/common/settle.js';
-import { readInput } from '../../cli/flags/znode/znode.js';
+import { readSyncInput, type SelectedDelivery } from '../../cli/input/sync-deliveries.js';
 import { renderDelivery, renderPlannedDelivery, summarizeDelivery } from '../../cli/render/delivery.js';
+import {
+  deliveryFailedError,
+  describeOmitted,
+  documentOf,
+  outdatedReplicasError,
+  type SyncDocument,
+} from '../../cli/shared/delivery-errors.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import {
   describeLoneProfile,
-  keysSource,
   parseKey,
-  failedRollbackOf,
   hasFile,
   planSingleDelivery,
   reconcileDeliveries,
-  TEMPLATE_SIZE_LIMIT,
-  templateSource,
   type DeliveryOutcome,
-  type DeliverySource,
-  type FailedDeliveryRollback,
+  type DeliveryResult,
+  type SingleDelivery,
   type DeliverySpec,
+  type LookupContext,
   type ReconcileRequest,
   type Skip,
   type SkippedContainer,
@@ -30,25 +34,18 @@ import {
 import type { Engine } from '../../engine/index.js';
 import { hasReason, isInterruption, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { asUtf8 } from '../../runtime/text/decode-text.js';
+import { viewEngine } from '../../services/registry/index.js';
 import { declareSelf, readDeclaration } from '../../servers/sessions/index.js';
-import { formatCount } from '../../runtime/text/plural.js';
-import { cmd, uniqueSuggestions } from '../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { retryDuringOutage } from '../../runtime/async/retry-during-outage.js';
+import { unlessAborted } from '../../runtime/process/interruption.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { retryStartFlag } from '../../cli/flags/common/unattended.js';
 import type { InferredFlags } from '@oclif/core/interfaces';
 
-interface SyncDocument {
-  readonly container: string;
-  readonly paths: readonly string[];
-  readonly outcome: DeliveryOutcome['outcome'];
-  readonly error: string | null;
-  /** Present if the container's old file could not be restored. */
-  readonly failedRollback?: FailedDeliveryRollback;
-}
-
 interface SyncResult {
-  /** Version of the delivered configuration, as `config status` shows it. */
+  /** Version of the delivered configuration, as `config status` shows it. Those of several files have commas. */
   readonly version: string;
   /** The outcome for each container. In a dry run, these are the expected outcomes. */
   readonly containers: readonly SyncDocument[];
@@ -72,12 +69,13 @@ export default class ConfigSync extends RegistryCommand<SyncResult> {
   static override changes = true;
   static override summary = 'Deliver a configuration file to running containers.';
   static override description = `Creates a file from the keys below PREFIX or from a template, copies it into each container, and notifies the program with --signal, --exec or --restart.
-Containers are updated one at a time, and each must be healthy again before the next. If one fails, zkd restores its old file and stops. Running the command again skips the containers that are up to date.`;
+Containers are updated one at a time, and each must be healthy again before the next. If one crashes or fails a health check, zkd stops, and gives each updated container its old file back. Running the command again skips the containers that are up to date.`;
   static override examples = [
     {
       description: 'Deliver keys as a .env file, and restart the container',
       command: '<%= config.bin %> config sync shop --target shop-1:/srv/app.env --restart',
     },
+    { description: 'Repeat the deliveries of a service', command: '<%= config.bin %> config sync --service web' },
     {
       description: 'Keep the configuration of a proxy up to date',
       command:
@@ -108,13 +106,14 @@ Containers are updated one at a time, and each must be healthy again before the 
 
   async run(): Promise<SyncResult> {
     const { args, flags } = await this.parse(ConfigSync);
-    const selector = desiredTargetsOf(flags);
     const prefixes = (args.prefix ?? []).map(parseKey);
-    const source = await this.#readSource(prefixes, flags);
+    const { invocation, context } = this;
+    const findDeliveries = await readSyncInput({ prefixes, flags, invocation, stdin: context.stdin });
     return this.sessions.retryStart(async () => {
       const warning = await describeLoneProfile(this.sessions.openSession, flags.root, prefixes);
       if (warning !== undefined) this.output.printWarning(warning);
-      return this.#sync(flags, selector, source).catch((error: unknown) => {
+      const deliveries = await findDeliveries((work) => this.#lookUp(flags, work));
+      return this.#sync(flags, deliveries).catch((error: unknown) => {
         this.#printSkips();
         throw this.#withSkips(error);
       });
@@ -123,8 +122,8 @@ Containers are updated one at a time, and each must be healthy again before the 
 
   #printSkips(): void {
     for (const { container, cause, remedy } of this.#skips) {
-      const sentences = [`${container} is skipped, because ${cause}`, ...(remedy === undefined ? [] : [remedy])];
-      this.output.printWarningOnce(sentences.join('. '));
+      const warning = `${container} is skipped, because ${cause}`;
+      this.output.printWarningOnce(remedy === undefined ? warning : advice`${warning}. ${remedy}`);
     }
   }
 
@@ -138,22 +137,40 @@ Containers are updated one at a time, and each must be healthy again before the 
     return error.with({ details: this.#skipFields });
   }
 
-  async #sync(flags: SyncFlags, selector: DeliverySpec['selector'], source: DeliverySource): Promise<SyncResult> {
+  async #sync(flags: SyncFlags, deliveries: readonly SelectedDelivery[]): Promise<SyncResult> {
     const by = readDeclaration(declareSelf(this.context.env));
-    const roots = { root: flags.root, registry: flags.registry };
     const rules = { ...deliveryRulesOf(flags), isDefaultTimeout: !this.invocation.isSet('health-timeout') };
     const engine = await this.engine();
-    const forService = selector.kind === 'service' ? await this.#loadServiceSpec(engine) : {};
-    const request: DeliverySpec = { ...rules, selector, source, roots, by, ...forService };
+    const forService = flags.service !== undefined ? this.#createServiceSpec(engine) : {};
+    const requests = deliveries.map((delivery): DeliverySpec => ({ ...rules, ...delivery, by, ...forService }));
     if (flags.watch && !this.isDryRun) {
-      await this.#watch({ ...request, settleMs: flags.settle }, engine);
+      await this.#watch(
+        requests.map((request) => ({ ...request, settleMs: flags.settle })),
+        engine,
+      );
       return { version: '', containers: [], dryRun: false };
     }
-    return this.#deliverOnce(request, engine, flags);
+    // A missing container or key must stop the command before its first delivery.
+    for (const request of requests.slice(1)) await this.#plan(request, engine, flags, async () => undefined);
+    const results: DeliveryResult[] = [];
+    for (const request of requests) {
+      // This ends the lease of the previous delivery. A rollout that waits for it would block the next one for ever.
+      if (results.length > 0) await this.sessions.first?.session.close();
+      const result = await this.#plan(request, engine, flags, (delivery) => this.execute(delivery));
+      results.push(result);
+      if (!result.outcomes.every(hasFile)) break;
+      if (result.outdated.length === 0) this.#printSuccess(result, request);
+    }
+    return this.#toResult(results, requests.slice(results.length));
   }
 
-  async #deliverOnce(request: DeliverySpec, engine: Engine, flags: SyncFlags): Promise<SyncResult> {
-    const { version, outcomes } = await this.sessions.run(async (session, signal) => {
+  #plan<T>(
+    request: DeliverySpec,
+    engine: Engine,
+    flags: SyncFlags,
+    work: (delivery: SingleDelivery) => Promise<T>,
+  ): Promise<T> {
+    return this.#withSession(async (session, signal) => {
       const delivery = await planSingleDelivery({ session, engine }, request, {
         signal,
         allowsMissing: flags.watch,
@@ -161,27 +178,36 @@ Containers are updated one at a time, and each must be healthy again before the 
         onInterrupted: (outcome) => this.#printInterrupted(outcome),
         onWarning: (warning) => this.output.printWarning(warning),
         onWait: (message) => this.output.printInfo(message),
-        onStart: (work) => {
-          this.#delivering = work;
+        outageTimeoutMs: this.input['timeout'] as number,
+        onStart: (started) => {
+          this.#delivering = started;
         },
       });
-      return this.execute(delivery);
+      return work(delivery);
     });
-    const { isDryRun: dryRun } = this;
-    if (!outcomes.every(hasFile)) throw deliveryFailedError(version, outcomes, dryRun);
-    if (dryRun)
-      this.output.print(
-        outcomes.map((outcome) => renderPlannedDelivery(outcome, request.after, this.output.style.stdout)),
-      );
+  }
+
+  #printSuccess({ outcomes }: DeliveryResult, { after }: DeliverySpec): void {
+    const { isDryRun, output } = this;
+    if (isDryRun) output.print(outcomes.map((outcome) => renderPlannedDelivery(outcome, after, output.style.stdout)));
     this.#printSkips();
-    this.output.summarize(summarizeDelivery(outcomes, this.#skips.length, dryRun));
+    output.summarize(summarizeDelivery(outcomes, this.#skips.length, isDryRun));
+  }
+
+  /** Throws unless every container has every file. `omitted` are the deliveries after one that has failed. */
+  #toResult(results: readonly DeliveryResult[], omitted: readonly DeliverySpec[]): SyncResult {
+    const { isDryRun: dryRun } = this;
+    const version = results.map((result) => result.version).join(',');
+    const outcomes = results.flatMap((result) => result.outcomes);
+    const outdated = results.flatMap((result) => result.outdated);
+    for (const { selector } of omitted) this.output.printWarning(describeOmitted(selector));
+    if (!outcomes.every(hasFile)) throw deliveryFailedError(version, outcomes, dryRun);
+    if (outdated.length > 0) throw outdatedReplicasError(version, outcomes, outdated, dryRun);
     if (!dryRun && outcomes.length > 0) this.output.suggestNext(cmd`zkd config status`);
     return { version, containers: outcomes.map(documentOf), ...this.#skipFields, dryRun };
   }
 
-  async #loadServiceSpec(engine: Engine): Promise<Pick<DeliverySpec, 'identify' | 'onSkip' | 'createDrain'>> {
-    const { InstanceRestartDrain } = await import('../../services/deployment/index.js');
-    const announce = (text: string): void => this.output.printWarning(text);
+  #createServiceSpec(engine: Engine): Pick<DeliverySpec, 'identify' | 'onSkip'> {
     return {
       identify: () => this.identity.read(engine),
       onSkip: (skips) => {
@@ -189,14 +215,14 @@ Containers are updated one at a time, and each must be healthy again before the 
         // A single delivery names them at its end, when the list is final.
         if (this.isStream) this.#printSkips();
       },
-      createDrain: (request) => new InstanceRestartDrain({ ...this.identity.latest, ...request }, announce),
     };
   }
 
-  async #watch(request: ReconcileRequest, engine: Engine): Promise<void> {
+  async #watch(requests: readonly ReconcileRequest[], engine: Engine): Promise<void> {
     this.isStream = true;
+    await this.sessions.first?.session.close();
     await this.stream((signal) =>
-      reconcileDeliveries(request, {
+      reconcileDeliveries(requests, {
         engine,
         open: this.sessions.createOpener(),
         signal,
@@ -204,7 +230,7 @@ Containers are updated one at a time, and each must be healthy again before the 
           void this.#writeEvent(outcome).catch(ignoreError('The command exits after an interruption anyway')),
         onError: (error) => this.output.printWarning(messageOf(error)),
         onWait: (message) => this.output.printInfo(message),
-        onDelay: (warning) => this.output.printWarning(warning),
+        onWarning: (warning) => this.output.printWarning(warning),
         onConnection: (isConnected) =>
           this.output.printInfo(
             isConnected ? 'Connected again' : 'The connection to ZooKeeper was lost; the containers keep their files',
@@ -213,15 +239,28 @@ Containers are updated one at a time, and each must be healthy again before the 
     );
   }
 
-  async #readSource(
-    prefixes: readonly string[],
-    { template, format = 'dotenv' }: { template?: string; format?: Format },
-  ): Promise<DeliverySource> {
-    if (template !== undefined && prefixes.length > 0)
-      throw new ZkdError('usage', 'PREFIX cannot be used with --template');
-    if (prefixes.length > 0) return keysSource(prefixes, format);
-    if (template === undefined) throw new ZkdError('usage', 'Nothing to deliver: pass PREFIX or --template FILE');
-    return templateSource(asUtf8(await readInput(template, this.context.stdin, TEMPLATE_SIZE_LIMIT)));
+  /** Reads earlier deliveries. A watcher waits for the engine, which may start later than zkd. */
+  #lookUp<T>({ registry, service, watch }: SyncFlags, work: (context: LookupContext) => Promise<T>): Promise<T> {
+    const isOutage = (error: unknown): boolean => {
+      if (!watch || this.isDryRun || !hasReason(error, 'unreachable')) return false;
+      this.output.printWarningOnce(messageOf(error));
+      return true;
+    };
+    const attempt = async (session: ZooKeeperSession): Promise<T> => {
+      const engine = await this.engine();
+      const view = await viewEngine(engine);
+      const identity = service === undefined ? undefined : await this.identity.read(engine);
+      return work({ session, engine, view, identity, registry });
+    };
+    return this.sessions.run((session, signal) => retryDuringOutage({ signal, isOutage }, () => attempt(session)));
+  }
+
+  /** Works like `sessions.run`, but uses the session of the look-up if that is still open. */
+  #withSession<T>(work: (session: ZooKeeperSession, signal: AbortSignal) => Promise<T>): Promise<T> {
+    const session = this.sessions.first?.session;
+    if (session?.state !== 'connected') return this.sessions.run(work);
+    const signal = this.interruption();
+    return unlessAborted(work(session, signal), signal);
   }
 
   #printOutcome(outcome: DeliveryOutcome): void {
@@ -256,35 +295,4 @@ Containers are updated one at a time, and each must be healthy again before the 
     });
     await super.finally();
   }
-}
-
-type Format = Extract<DeliverySource, { kind: 'keys' }>['format'] | undefined;
-
-function documentOf({ container, paths, outcome, error }: DeliveryOutcome): SyncDocument {
-  const failedRollback = failedRollbackOf(error);
-  return { container, paths, outcome, error: error?.message ?? null, ...(failedRollback && { failedRollback }) };
-}
-
-function deliveryFailedError(version: string, outcomes: readonly DeliveryOutcome[], isDryRun: boolean): ZkdError {
-  const doneCount = outcomes.filter(hasFile).length;
-  const failed = outcomes.filter(({ outcome }) => outcome === 'failed');
-  const causes = failed.map(({ container, error }) => `${container}: ${error?.message ?? ''}`).join('\n  ');
-  const details = { version, containers: outcomes.map(documentOf) };
-  if (isDryRun) return new ZkdError('partial', `The delivery would fail\n  ${causes}`, { details });
-  const waitingCount = outcomes.length - doneCount - failed.length;
-  const progress = `${formatCount(doneCount, 'container')} done, ${failed.length} failed, ${waitingCount} not started`;
-  const message = `The delivery stopped: ${progress}\n  ${causes}`;
-  const loss = failed.find(({ error }) => hasReason(error, 'lease-lost'))?.error;
-  if (loss)
-    return new ZkdError('partial', message, {
-      details: { ...details, reason: 'lease-lost' },
-      suggestions: loss.suggestions,
-    });
-  return new ZkdError('partial', message, {
-    details,
-    suggestions: [
-      ...uniqueSuggestions(failed.flatMap(({ error }) => error?.suggestions ?? [])),
-      'Fix the cause, and run the command again to continue the delivery',
-    ],
-  });
 }

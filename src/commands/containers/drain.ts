@@ -1,7 +1,7 @@
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { instanceArgument } from '../../cli/flags/services/registry.js';
-import { planDrain, type DrainResult } from '../../services/deployment/index.js';
+import { planDrain, type DrainResult } from '../../services/serving/index.js';
 import { selectContainer } from '../../services/registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 

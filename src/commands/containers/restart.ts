@@ -11,11 +11,11 @@ interface ContainersRestartResult extends RestartResult {
 }
 
 export default class ContainersRestart extends DeploymentCommand<ContainersRestartResult> {
-  static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'conflict'];
+  static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'conflict', 'negative'];
   static override changes = true;
   static override summary = 'Restart the containers of a service, one at a time.';
-  static override description = `Drains each container on this engine, restarts it, and waits until it is healthy and registered. It stops at the first failure, and exits with 7.
-Containers that have crashed are started first. Those that were stopped are skipped, and a drained one stays drained.`;
+  static override description = `Drains each container on this engine, restarts it, and waits until it is healthy and registered. It stops with 10 if a container crashes or fails a health check.
+Containers that have crashed are started first. Those that were stopped or killed are skipped, and a drained one stays drained.`;
   static override examples = [
     { description: 'Restart all replicas without downtime', command: '<%= config.bin %> containers restart web' },
     { description: 'Restart one of them', command: '<%= config.bin %> containers restart web-2' },

@@ -8,7 +8,7 @@ import { pullFlag } from '../../cli/flags/common/pull.js';
 import { replaceFlags } from '../../cli/flags/services/replace.js';
 import { withoutVariable } from '../../cli/flags/common/without-variable.js';
 import { SETTINGS } from '../../cluster/index.js';
-import { planRollout, type RolloutResult } from '../../services/deployment/index.js';
+import { planRollout, type LastRollout, type RolloutResult } from '../../services/deployment/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { changedSettings, springPayloadWarning } from '../../services/registry/index.js';
@@ -17,16 +17,20 @@ interface ContainersRolloutResult extends RolloutResult {
   readonly dryRun: boolean;
 }
 
-const UNDO_LIMIT = 'zkd keeps only one earlier version, so a second --undo changes nothing';
+const IDLE_UNDO_REASONS: Readonly<Record<LastRollout, string>> = {
+  unfinished: 'the last rollout failed before it changed anything that --undo could revert',
+  finished: 'the last rollout has changed nothing that --undo could revert',
+  undone: 'zkd keeps only one earlier version, so a second --undo changes nothing',
+};
 
 export default class ContainersRollout extends DeploymentCommand<ContainersRolloutResult> {
-  static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'conflict'];
+  static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'conflict', 'partial', 'negative'];
   static override takesChild = true;
   static override changes = true;
   static override summary = 'Update or repair a service with no downtime.';
   static override usage = 'containers rollout SERVICE [-- COMMAND...]';
   static override description = `Replaces the containers of "zkd containers run" one at a time, and drains each old one when its replacement is ready. If a new container fails, the rollout stops and the old ones keep serving. An agent must be running.
-Settings that you omit keep their values, and a new command follows "--". The only replica that writes to a volume is stopped before its replacement starts.`;
+Settings that you omit keep their values, and a new command follows "--". The only replica that writes to a volume is stopped before its replacement starts. So is a replica with data in an anonymous volume, which its replacement gets.`;
   static override examples = [
     { description: 'Deploy a new image', command: '<%= config.bin %> containers rollout web --image nginx:1.28' },
     {
@@ -44,7 +48,7 @@ Settings that you omit keep their values, and a new command follows "--". The on
   };
   static override flags = {
     image: string({ helpValue: 'REFERENCE', summary: 'New image. [default: unchanged]' }),
-    undo: boolean({ default: false, summary: 'Return to the state before the last rollout.' }),
+    undo: boolean({ default: false, summary: 'Return to the image and settings before the last rollout.' }),
     ...changeFlags,
     ...dryRunFlag,
     ...DeploymentCommand.flags,
@@ -59,7 +63,15 @@ Settings that you omit keep their values, and a new command follows "--". The on
   async run(): Promise<ContainersRolloutResult> {
     const { args, flags } = await this.parse(ContainersRollout);
     const { service } = args;
-    const { name, replicas, undo, pull, order, 'stop-timeout': stopTimeoutMs } = flags;
+    const {
+      name,
+      replicas,
+      undo,
+      pull,
+      order,
+      'stop-timeout': stopTimeoutMs,
+      'renew-anon-volumes': renewsVolumes,
+    } = flags;
     const image = flags.image === undefined ? undefined : SETTINGS.image.parse(flags.image);
     const warn = (warning: string): void => this.output.printWarning(warning);
     const changes = await settingChanges(flags, this.invocation.child, { env: this.context.env, warn });
@@ -70,12 +82,16 @@ Settings that you omit keep their values, and a new command follows "--". The on
       throw new ZkdError('usage', '--pull requires --image');
     if (flags.payload === 'spring') this.output.printWarning(springPayloadWarning(service));
 
-    const request = { service, name, image, replicas, changes, undo, pull, order, stopTimeoutMs };
-    const result = await this.execute(await planRollout(request, await this.deploymentContext()));
+    const request = { service, name, image, replicas, changes, undo, pull, order, stopTimeoutMs, renewsVolumes };
+    let idleUndoReason = '';
+    const onLastRollout = (state: LastRollout): void => {
+      idleUndoReason = IDLE_UNDO_REASONS[state];
+    };
+    const result = await this.execute(await planRollout({ ...request, onLastRollout }, await this.deploymentContext()));
     const settings = isUpdate ? 'the new settings' : 'the current settings';
     const subject = undo ? 'the previous settings' : (image ?? settings);
     const outcome = `${this.isDryRun ? 'would roll out' : 'rolled out'} ${subject}`;
-    const unchanged = undo ? `nothing to do; ${UNDO_LIMIT}` : 'nothing to do';
+    const unchanged = undo ? `nothing to do; ${idleUndoReason}` : 'nothing to do';
     this.output.summarize(`${service}: ${result.changed ? outcome : unchanged}`);
     return { ...result, dryRun: this.isDryRun };
   }

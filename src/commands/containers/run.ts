@@ -10,16 +10,28 @@ import {
 } from '../../cli/flags/services/app.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { containerFlags } from '../../cli/flags/services/container.js';
-import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
+import { engineChoice, engineOfRemote, type EngineFlagValues } from '../../cli/flags/target/engine.js';
 import { derivedServiceFlags, rootFlag } from '../../cli/flags/services/registry.js';
 import type { SessionFlagValues } from '../../cli/flags/target/session.js';
 import { pullFlag } from '../../cli/flags/common/pull.js';
-import { timeoutFlag } from '../../cli/flags/common/wait.js';
+import {
+  jobFlags,
+  lockWaitMsOf,
+  rejectWaitFlags,
+  resolveJobTimeouts,
+  type JobFlagValues,
+} from '../../cli/flags/services/job.js';
+import { lockTimeoutFlag } from '../../cli/flags/sessions/lock-timeout.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
+import { createHolder } from '../../cli/base/holder.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { rejectOnWindows } from '../../cli/native-windows.js';
+import { rejectJobInput } from '../../cli/input/job-input.js';
+import { writeAndWait } from '../../cli/terminal/write-and-wait.js';
 import { preferEnsembleOnNetwork } from '../../cli/target/service-target.js';
 import type { Engine } from '../../engine/index.js';
+import type { PullPolicy } from '../../engine/images/index.js';
 import { isInterruption, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import {
@@ -27,6 +39,7 @@ import {
   checkAgent,
   checkRun,
   CONNECT_VARIABLE,
+  createJobName,
   deriveServiceName,
   fullNetworkName,
   parseIdentity,
@@ -36,10 +49,12 @@ import {
   springPayloadWarning,
   type AgentCheck,
   type AppWithoutPort,
+  type Job,
   type RunPreview,
   type RunRequest,
   type RunResult,
 } from '../../services/registry/index.js';
+import { loadJobs } from '../../services/recipes/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';
@@ -68,26 +83,38 @@ interface ContainersRunDryRun extends RunPreview {
   readonly dryRun: boolean;
 }
 
+interface ContainersRunJob {
+  /** The name of the job's container. Only a dry run prints this document. */
+  readonly container: string;
+  readonly plan: readonly string[];
+  readonly changed: boolean;
+  readonly dryRun: boolean;
+}
+
+type ContainersRunDocument = ContainersRunResult | ContainersRunDryRun | ContainersRunJob;
+
 /** How long a command without `--wait` tries to find the agent. */
 const AGENT_TIMEOUT_MS = 1000;
 
-export default class ContainersRun extends RegistryCommand<ContainersRunResult | ContainersRunDryRun> {
+export default class ContainersRun extends RegistryCommand<ContainersRunDocument> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
     'conflict',
     'engine-unavailable',
     'zookeeper-unavailable',
     'timeout',
+    'lost',
     'partial',
+    'negative',
     'denied',
     'refused',
   ];
   static override takesChild = true;
   static override changes = true;
-  static override summary = "Start containers of a service on an ensemble's network.";
+  static override summary = "Start containers of a service, or run a job, on an ensemble's network.";
   static override usage = 'containers run IMAGE [-- COMMAND...]';
   static override description = `The containers are named SERVICE-1, SERVICE-2 and so on. They get the connection string in ${CONNECT_VARIABLE}, and labels that make "zkd containers agent" register them. A command for the image goes last.
-Running the command again creates missing containers, and starts or reconnects existing ones. It replaces only those that a temporary ensemble has left behind. To change settings, use "zkd containers rollout".`;
+Running the command again creates missing containers, and starts or reconnects existing ones. It replaces only those that a temporary ensemble has left behind. Use "zkd containers rollout" for changes. --rm runs a job, which gets no stdin.`;
   static override examples = [
     { description: 'Start the service nginx on port 80', command: '<%= config.bin %> containers run nginx:1.28' },
     {
@@ -100,8 +127,8 @@ Running the command again creates missing containers, and starts or reconnects e
         '<%= config.bin %> containers run --name shop --env MODE=live --volume shop:/srv --memory 64m --publish 8080:80 nginx:1.28',
     },
     {
-      description: "Override the image's command",
-      command: '<%= config.bin %> containers run --service files --port 8000 python:3.13 -- python -m http.server',
+      description: 'Run a migration in the foreground, while holding a lock',
+      command: '<%= config.bin %> containers run --rm --lock /locks/migrate worker:2 ./migrate',
     },
   ];
   static override args = {
@@ -121,6 +148,7 @@ Running the command again creates missing containers, and starts or reconnects e
       helpValue: 'NAME',
       summary: 'Container name; replicas get a number appended.',
     }),
+    ...jobFlags,
     ...containerFlags,
     network: custom({
       env: 'ZKD_CONTAINERS_NETWORK',
@@ -138,17 +166,30 @@ Running the command again creates missing containers, and starts or reconnects e
         summary: 'Folder of a user of a secure ensemble. The containers get its files in /zkd-user.',
       }),
       ...pullFlag,
-      ...timeoutFlag({ default: '30s' }),
+      ...lockTimeoutFlag({
+        summary: 'Maximum time to wait, such as 500ms, 30s or 2m. [default: 30s, and no limit for --lock]',
+        default: '30s',
+      }),
       ...rootFlag,
       ...protectionYesFlag,
       ...verboseFlag,
     }),
   };
 
-  async run(): Promise<ContainersRunResult | ContainersRunDryRun> {
+  protected override resolveFlags(flags: object): object {
+    return resolveJobTimeouts(flags as JobFlagValues, this.invocation);
+  }
+
+  protected override get exitsAsChild(): boolean {
+    return this.invocation.isExplicit('rm');
+  }
+
+  async run(): Promise<ContainersRunDocument> {
+    rejectWaitFlags(this.invocation, this.argv);
     const { args, flags } = await this.parse(ContainersRun);
+    if (flags.rm) await rejectJobInput(this.context.stdin, (text) => this.output.printWarning(text));
     await this.targets.selectForContainer(flags.network);
-    const desired = await this.#desiredApp(args.image, flags);
+    const desired = await this.#desiredApp(args.image, flags.rm ? this.#withJobName(args.image, flags) : flags);
     checkRun(desired);
     // Validate the service name now. Otherwise `--wait` would reject a reserved name only after the containers have
     // started.
@@ -161,6 +202,8 @@ Running the command again creates missing containers, and starts or reconnects e
     const files = hasUser
       ? await readUserFolder(userFolder, { connect: target.connect, caCertificate: await readCaCertificate?.() })
       : undefined;
+    if (flags.rm)
+      return this.#runJob({ ...desired, ...target, name: desired.name ?? desired.service, hasUser, files }, flags);
     // Connect before starting any container, so that the command fails early if `--wait` cannot get a session.
     const session = flags.wait ? await this.sessions.openSession() : undefined;
     const signal = this.interruption();
@@ -180,6 +223,50 @@ Running the command again creates missing containers, and starts or reconnects e
       this.output.summarize(`${this.output.style.stdout.strong(name)}: ${action}`);
     this.output.suggestNext(agent?.startCommand ?? cmd`zkd containers ls ${desired.service}`);
     return { ...result, dryRun: false };
+  }
+
+  /** ZKD_CONTAINERS_NAME does not apply to a job, because it names the containers of a service. */
+  #withJobName(image: string, flags: AppFlags): AppFlags {
+    if (this.invocation.isExplicit('format'))
+      throw new ZkdError('usage', "--format cannot be used with --rm, because stdout has the container's output");
+    return this.invocation.isExplicit('name') ? flags : { ...flags, name: createJobName(image) };
+  }
+
+  async #runJob(
+    job: Job,
+    flags: TargetFlags & JobFlagValues & { readonly pull: PullPolicy },
+  ): Promise<ContainersRunJob> {
+    const { context, invocation, sessions, signals, output, childReport, isDryRun } = this;
+    const lock = flags.lock === undefined ? undefined : { path: flags.lock, waitMs: lockWaitMsOf(invocation) };
+    if (lock) rejectOnWindows(context.platform, '--lock', 'process-tree');
+    const holder = createHolder({
+      context,
+      sessions,
+      signals,
+      output,
+      childReport,
+      interruption: () => this.interruption(),
+    });
+    const { planJob } = await loadJobs();
+    const plan = await planJob(
+      { ...job, lock },
+      {
+        engine: await this.engine(),
+        engineOptions: engineOfRemote(this.targets.selection.remote) ?? engineChoice(flags, invocation.isExplicit),
+        pull: flags.pull,
+        signal: this.interruption(),
+        observer: await output.observer(),
+        holder,
+        warn: (text) => output.printWarning(text),
+        info: (text) => output.printInfo(text),
+        write: ({ stream, data }) => writeAndWait(context[stream], data),
+        onStop: () => output.stopWaitingForReaders(),
+        onReady: () => output.closeProgress(),
+      },
+    );
+    const { plan: steps, exitCode } = await this.execute(plan).finally(() => holder.closeWatchdogs());
+    if (exitCode !== undefined) await childReport.exitAsChild({ source: 'child', code: exitCode });
+    return { container: job.name, plan: steps, changed: true, dryRun: isDryRun };
   }
 
   /** This machine may not reach the addresses that the containers use, so a failure is ignored. */

@@ -1,7 +1,8 @@
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { instanceArgument } from '../../cli/flags/services/registry.js';
-import { planUndrain, type DrainResult } from '../../services/deployment/index.js';
+import type { ExitCodeName } from '../../exit-codes.js';
+import { planUndrain, type DrainResult } from '../../services/serving/index.js';
 import { selectContainer } from '../../services/registry/index.js';
 
 interface ContainersUndrainResult extends DrainResult {
@@ -9,10 +10,10 @@ interface ContainersUndrainResult extends DrainResult {
 }
 
 export default class ContainersUndrain extends DeploymentCommand<ContainersUndrainResult> {
-  static override exits = DeploymentCommand.exits;
+  static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'negative'];
   static override changes = true;
   static override summary = 'Put a drained container back into service.';
-  static override description = `Waits until the container is registered and passes the health checks of the load balancers on this engine, and exits with 7 after --timeout. It also accepts a container that was never drained, so a script can use it to wait for a new one.`;
+  static override description = `Waits until the container is registered and passes the health checks of the load balancers on this engine. It exits with 10 if the container has crashed or fails a health check, and otherwise with 7 after --timeout. It also accepts a container that was never drained, so a script can use it to wait for a new one.`;
   static override examples = [
     { description: 'End a drain', command: '<%= config.bin %> containers undrain web-1' },
     {

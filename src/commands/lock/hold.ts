@@ -1,5 +1,6 @@
 import { custom } from '@oclif/core/flags';
-import { lockRequestOf, graceFlags, holdFlags, lockFlags } from '../../cli/flags/sessions/hold.js';
+import { lockRequestOf, graceFlags, lockFlags, lockWaitFlags } from '../../cli/flags/sessions/hold.js';
+import { resolveLockTimeout, type WaitFlagValues } from '../../cli/flags/sessions/lock-timeout.js';
 import { lockPathArgument } from '../../cli/flags/znode/znode.js';
 import { HoldCommand } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
@@ -53,7 +54,7 @@ If the lock may be lost, zkd exits with 8, and your script has to stop its own w
   ];
   static override args = lockPathArgument;
   static override flags = {
-    ...holdFlags('ZKD_LOCK_WAIT'),
+    ...lockWaitFlags,
     pid: custom<number>({
       env: 'ZKD_PID',
       helpValue: 'PID',
@@ -67,6 +68,10 @@ If the lock may be lost, zkd exits with 8, and your script has to stop its own w
 
   protected override isStream = true;
   readonly #end = new AbortController();
+
+  protected override resolveFlags(flags: object): object {
+    return resolveLockTimeout(flags as WaitFlagValues, this.invocation);
+  }
 
   async run(): Promise<Streamed> {
     const { args, flags } = await this.parse(LockHold);

@@ -1,11 +1,13 @@
 import { boolean } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { setExitCode } from '../../cli/exit-code.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
 import { adminFlag } from '../../cli/flags/target/session.js';
 import { optionalPathArgument } from '../../cli/flags/znode/znode.js';
 import { NO_LOCKS } from '../../cli/render/empty-list.js';
+import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { parseBoolean } from '../../runtime/text/parse-boolean.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { loadInspection, type LockState } from '../../services/recipes/index.js';
 
 interface SingleLockResult {
@@ -30,24 +32,24 @@ export default class LockInspect extends SessionCommand<InspectResult> {
   ];
   static override summary = 'Show who holds a lock and who waits for it.';
   static override description = `Shows the holders and the queue, with the session and the container or address of each client. It understands the locks of zkd, Curator, kazoo, go-zookeeper and ZooKeeper's own recipes.
-Without PATH, it searches the whole tree and shows all locks.`;
+A lock whose znode does not exist is free. Without PATH, it searches the whole tree and shows all locks.`;
   static override examples = [
     { description: 'Show who holds a lock', command: '<%= config.bin %> lock inspect /locks/migrate' },
     {
       description: 'Print the name of the holder',
-      command: "<%= config.bin %> lock inspect /locks/migrate --missing-ok --json | jq -r '.lock.holders[].name'",
+      command: "<%= config.bin %> lock inspect /locks/migrate --json | jq -r '.lock.holders[].name'",
     },
     { description: 'Show all locks with their queues', command: '<%= config.bin %> lock inspect' },
     {
       description: 'Test in a script whether the lock is free',
-      command: '<%= config.bin %> lock inspect /locks/migrate --check --missing-ok',
+      command: '<%= config.bin %> lock inspect /locks/migrate --check',
     },
   ];
   static override args = optionalPathArgument;
   static override flags = {
     ...adminFlag,
     check: boolean({ env: 'ZKD_LOCK_CHECK', summary: 'Exit with 10 if the lock is held.' }),
-    'missing-ok': boolean({ summary: 'Report the lock as free if PATH does not exist, instead of exiting with 3.' }),
+    ...advanced({ 'missing-ok': boolean({ summary: 'Has no effect, because a missing PATH is a free lock.' }) }),
   };
 
   protected override get narrowing(): string {
@@ -56,11 +58,13 @@ Without PATH, it searches the whole tree and shows all locks.`;
 
   async run(): Promise<InspectResult> {
     const { args, flags } = await this.parse(LockInspect);
-    if (!flags.check) this.#explainShortQuiet();
+    if (!flags.check) this.#rejectShortQuiet(args.path);
     const result = await this.lookups.run(async (lookup): Promise<InspectResult> => {
       const { reportLock, reportLocks } = await loadInspection();
       if (args.path === undefined) return { locks: await reportLocks(lookup, '/') };
-      return reportLock(lookup, args.path, { allowsMissing: flags['missing-ok'] });
+      const onMissing = (): void =>
+        this.output.printInfo(`Znode "${args.path}" does not exist, which is normal for a free lock`);
+      return reportLock(lookup, args.path, onMissing);
     });
     const locks = 'locks' in result ? result.locks : [result.lock];
     if (flags.check && locks.some(({ held }) => held)) setExitCode('negative');
@@ -74,10 +78,16 @@ Without PATH, it searches the whole tree and shows all locks.`;
     this.output.explainIfEmpty(locks, NO_LOCKS);
   }
 
-  /** Names `--check` if the user may expect a test from `-q`, as in `grep -q`. */
-  #explainShortQuiet(): void {
+  /** Throws `usage` if the user may expect a test from `-q`, as in `grep -q`. It would be true for both states. */
+  #rejectShortQuiet(path: string | undefined): void {
     if (this.output.isJson || !this.invocation.isOnlyShort('quiet')) return;
-    if (parseBoolean(this.context.env['ZKD_QUIET'] ?? '') === true) return;
-    this.output.printUrgent('-q means --quiet. To exit with 10 if the lock is held, use --check.');
+    const check = cmd`zkd lock inspect ${path === undefined ? [] : [path]} --check`;
+    throw new ZkdError('usage', '-q means --quiet, and does not test the lock', {
+      suggestions: [
+        advice`To test whether it is free: ${check}`,
+        advice`To test whether it is held: ${check}; [ $? -eq 10 ]`,
+        'To print only errors on stderr, use --quiet',
+      ],
+    });
   }
 }

@@ -1,5 +1,6 @@
 /** Reads the process table from Linux's `/proc` (proc(5)). */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { constants } from 'node:os';
 import { MARK_VARIABLE, type ProcessInfo, type ProcessTable } from './process-info.js';
 import { logIgnoredError } from '../ignore-error.js';
 import { hasSystemCode } from '../../errors.js';
@@ -28,14 +29,16 @@ function readProcess(pid: number): ProcessInfo | undefined {
   // The name may contain any character, including brackets.
   const nameEnd = text.lastIndexOf(')');
   const fields = text.slice(nameEnd + 2).split(' ');
-  const [state, parent, group] = fields;
+  const [state, parent, group, session] = fields;
   return {
     pid,
     name: text.slice(text.indexOf('(') + 1, nameEnd),
     hasEnded: state === 'Z' || state === 'X',
     parent: Number(parent),
     group: Number(group),
+    session: Number(session),
     startedAt: fields[19] ?? '',
+    ignores: (signal) => (Number(fields[30]) & (1 << (constants.signals[signal] - 1))) !== 0,
     readUid: () => readUid(pid),
     readMarks: () => readMarks(pid),
   };

@@ -22,6 +22,10 @@ export interface ProcessInfo extends ProcessIdentity {
   readonly hasEnded: boolean;
   readonly parent: number;
   readonly group: number;
+  /** The id of the process session. Only `/proc` shows it. */
+  readonly session?: number;
+  /** Returns whether the process ignores a signal. Only `/proc` shows that. */
+  ignores?(signal: NodeJS.Signals): boolean;
   /** Returns the id of the effective user, or undefined if it cannot be read. */
   readUid(): number | undefined;
   /** Returns the marks in {@link MARK_VARIABLE}, or an empty list if the environment cannot be read. */

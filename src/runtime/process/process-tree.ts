@@ -12,7 +12,7 @@ import { signalCommand, type CommandProcess } from './process-group.js';
 import { MARK_VARIABLE, type ListOptions, type ProcessInfo, type ProcessTable } from './process-info.js';
 import { processTable } from './process-table.js';
 import { findSharedGroup, selectOrphans, type SharedGroup } from './shared-group.js';
-import { createUuid } from '../random-uuid.js';
+import { createMark } from './tree-mark.js';
 
 /** The mark of a process that belongs to no tree, whoever its parent is. */
 export const INDEPENDENT_MARK = 'independent';
@@ -38,10 +38,11 @@ export class ProcessTree {
   readonly #table: ProcessTable;
   readonly #known = new KnownMembers();
   #command: CommandProcess | undefined;
+  #unassignedOrphans: readonly ProcessInfo[] = [];
   #listError: string | null = null;
   #uncertainty: string | null = null;
 
-  constructor(mark: string = createUuid(), table: ProcessTable = processTable()) {
+  constructor(mark: string = createMark(), table: ProcessTable = processTable()) {
     this.mark = mark;
     this.#table = table;
   }
@@ -60,6 +61,11 @@ export class ProcessTree {
    */
   get uncertainty(): string | null {
     return this.#uncertainty;
+  }
+
+  /** The orphans of the last listing that may be members, but may also come from another process in zkd's group. */
+  get unassignedOrphans(): readonly ProcessInfo[] {
+    return this.#unassignedOrphans;
   }
 
   get findings(): TreeFindings {
@@ -84,6 +90,19 @@ export class ProcessTree {
     if (!this.#table.hidesEnvironments) return;
     const listing = this.#readEssential();
     if (listing) this.sharedGroup = findSharedGroup(process.pid, listing.nonMembers);
+  }
+
+  /**
+   * Records zkd's group if zkd leads it and is alone in it, so that members without the mark are found as its orphans.
+   * In any other group, such an orphan may come from a script or a pipeline.
+   */
+  recordExclusiveGroup(): void {
+    // There, recordSharedGroup has recorded the group, whoever is in it.
+    if (this.#table.hidesEnvironments) return;
+    // A group has the id of its leader. This check saves the listing in most scripts.
+    if (!isIdInUse(-process.pid)) return;
+    const group = findSharedGroup(process.pid, this.#read({})?.nonMembers ?? []);
+    if (group?.isExclusive) this.sharedGroup = group;
   }
 
   /** Sets the command that has just started. Known members of an earlier command stay in the tree. */
@@ -142,10 +161,13 @@ export class ProcessTree {
       running = this.#table.list(options).filter(({ hasEnded }) => !hasEnded);
     } catch (error) {
       this.#listError = messageOf(error);
+      this.#unassignedOrphans = [];
       return undefined;
     }
     this.#listError = null;
     const members = this.#selectMembers(running);
+    const orphans = this.sharedGroup ? selectOrphans(this.sharedGroup, running) : [];
+    this.#unassignedOrphans = orphans.filter((info) => !members.has(info));
     const listedAt = currentTimestamp();
     if (options.since === undefined) this.#known.clear();
     this.#known.add([...members].map(({ pid, startedAt, group }) => ({ pid, startedAt, group, listedAt })));
@@ -191,7 +213,7 @@ export class ProcessTree {
       }
       const added = listing.members.filter(({ pid }) => !stopped.has(pid));
       if (added.length === 0) {
-        this.#uncertainty ??= this.#describeUnassignedOrphan(listing);
+        this.#uncertainty ??= this.#describeUnassignedOrphan();
         break;
       }
       for (const { pid } of added) {
@@ -202,11 +224,8 @@ export class ProcessTree {
     return stopped;
   }
 
-  /** Describes an orphan that may be a member, but may also come from another process in zkd's group. */
-  #describeUnassignedOrphan({ members, nonMembers }: Listing): string | null {
-    if (!this.sharedGroup) return null;
-    const orphans = selectOrphans(this.sharedGroup, [...members, ...nonMembers]);
-    const orphan = orphans.find((info) => !members.includes(info));
+  #describeUnassignedOrphan(): string | null {
+    const [orphan] = this.#unassignedOrphans;
     return orphan ? `zkd cannot tell whether process ${orphan.pid} is one of them` : null;
   }
 

@@ -23,7 +23,11 @@ export function detectRemoteWork([file = '', ...args]: readonly string[]): Remot
   const program = basename(file);
   if (program === 'ssh' && !args.some((arg) => SAFE_SSH_OPTION.test(arg)))
     return { where: 'on the other machine', instead: 'run zkd there, or use "ssh -tt"' };
-  if (CONTAINER_CLIENTS.includes(program) && args.some((arg) => arg === 'run' || arg === 'exec'))
-    return { where: 'in the container', instead: 'run zkd there, or see "zkd help leader run" for --container' };
-  return undefined;
+  const verb = args.find((arg) => arg === 'run' || arg === 'exec');
+  if (!CONTAINER_CLIENTS.includes(program) || verb === undefined) return undefined;
+  const isJob = verb === 'run' && program !== 'kubectl';
+  const alternative = isJob
+    ? 'use "zkd containers run --rm --lock PATH IMAGE" or "zkd leader run --container"'
+    : 'see "zkd help leader run" for --container';
+  return { where: 'in the container', instead: `run zkd there, or ${alternative}` };
 }

@@ -8,7 +8,7 @@ import { GIB, KIB, MIB } from '../bytes.js';
 const DURATION_UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const DURATION = /^(?:\d+(?:\.\d+)?\s*(?:ms|s|m|h|d)\s*)+$/;
 const SIZE_UNITS = { b: 1, k: KIB, m: MIB, g: GIB } as const;
-const MAX_TIMER_MS = 2 ** 31 - 1;
+export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * Parses a duration such as `500ms`, `1m30s` or `1.5 h` into milliseconds, from 1 ms to about 24 days. The unit is

@@ -16,12 +16,13 @@ export type WatchedTarget =
   | { readonly kind: 'process'; readonly hasOwnGroup: boolean; readonly mark: string }
   /**
    * A container on the engine that `engine` selects. Local processes that carry `mark` in their environment are stopped
-   * together with it. `term` is the name of the volume that records the leader's term.
+   * together with it. `term` is the name of the volume that records the leader's term. A job has none: its container
+   * runs only once, and is removed after it was killed.
    */
   | {
       readonly kind: 'container';
       readonly id: string;
-      readonly term: string;
+      readonly term?: string;
       readonly engine: EngineOptions;
       readonly mark: string;
     };

@@ -12,23 +12,32 @@ import type { DeclaredOwner } from './owner.js';
 /** The variables in which CI systems provide the URL of the running job. */
 const JOB_VARIABLES = ['CI_JOB_URL', 'BUILDKITE_BUILD_URL', 'CIRCLE_BUILD_URL', 'BUILD_URL'] as const;
 
-const FORMAT_VERSION = 1;
+/** Version 2 has added `outerSession` and `jobContainer`. A description without them is still written as version 1. */
+const FORMAT_VERSION = 2;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
+/** What the znodes of a lock say besides the description of the process. */
+interface LockFields extends Pick<DeclaredOwner, 'outerSession' | 'jobContainer'> {
+  /** The number of permits, if the node belongs to a semaphore. */
+  readonly permits?: number;
+  /** The minimum time for which the lock is held. */
+  readonly atLeastMs?: number;
+}
+
 /**
  * Returns node data that describes this process. The command that zkd runs is omitted, because its arguments may be
- * secret. `permits` is set if the node is a lease of a semaphore. `atLeastMs` is the minimum time for which a lock is
- * held.
+ * secret.
  */
-export function declareSelf(env: Environment, permits?: number, atLeastMs?: number): Buffer {
+export function declareSelf(env: Environment, fields: LockFields = {}): Buffer {
   const declaration: DeclaredOwner = {
     host: hostname(),
     pid: process.pid,
     container: findOwnContainerId() ?? null,
     job: findJobUrl(env),
   };
-  return Buffer.from(JSON.stringify({ zkd: { ...declaration, permits, atLeastMs, version: FORMAT_VERSION } }));
+  const version = (fields.outerSession ?? fields.jobContainer) === undefined ? 1 : FORMAT_VERSION;
+  return Buffer.from(JSON.stringify({ zkd: { ...declaration, ...fields, version } }));
 }
 
 /** Parses what {@link declareSelf} wrote. Returns null for anything else, and for the format of a newer zkd. Pure. */
@@ -36,7 +45,16 @@ export function readDeclaration(data: Uint8Array): DeclaredOwner | null {
   const declaration = readSupportedFields(data);
   if (!declaration) return null;
   const { host, pid, container, job } = declaration;
-  return { host: textOrNull(host), pid: numberOrNull(pid), container: textOrNull(container), job: textOrNull(job) };
+  const outerSession = textOrNull(declaration['outerSession']);
+  const jobContainer = textOrNull(declaration['jobContainer']);
+  return {
+    host: textOrNull(host),
+    pid: numberOrNull(pid),
+    container: textOrNull(container),
+    job: textOrNull(job),
+    ...(outerSession !== null && { outerSession }),
+    ...(jobContainer !== null && { jobContainer }),
+  };
 }
 
 /**

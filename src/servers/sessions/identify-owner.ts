@@ -21,6 +21,11 @@ export function identifyOwner(
 ): Owner {
   const connection = session === null ? undefined : view.connections.get(session);
   const details = { address: connection?.address ?? null, member: connection?.member ?? null, declared };
+  const jobContainer = clients?.containers.find(({ name }) => name === declared?.jobContainer);
+  if (jobContainer) {
+    const cause = connection ? null : explainMissingConnection(session, view);
+    return { ...details, container: toOwner(jobContainer), pod: null, certainty: 'declared', cause };
+  }
   if (connection) {
     const proxy = declared && clients && findProxy(connection, declared, clients);
     const observed = proxy ? unknownOwner(`it connects through ${proxy}`) : identifyConnection(connection, clients);

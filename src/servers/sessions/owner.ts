@@ -34,6 +34,10 @@ export interface DeclaredOwner {
   readonly container: string | null;
   /** The URL of the client's CI job. */
   readonly job: string | null;
+  /** The session of the zkd command under whose lock the client runs, if any. */
+  readonly outerSession?: string;
+  /** The name of the container that the client runs under its lock, if any. */
+  readonly jobContainer?: string;
 }
 
 export interface Owner {

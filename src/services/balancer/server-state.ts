@@ -18,16 +18,41 @@ export interface ServerState {
   readonly unidentifiedPorts: readonly number[];
 }
 
-export async function readServerState(
+type Server = ReturnType<typeof slotsInUse>[number] & { readonly container: string | undefined };
+
+/** Returns undefined if HAProxy does not respond. */
+async function readServers(
   engine: Engine,
-  { name, container }: Balancer,
-  serving: ServingContainer,
-): Promise<ServerState> {
+  { container }: Balancer,
+): Promise<{ readonly servers: Server[]; readonly hosts: ReturnType<typeof parseHosts> } | undefined> {
   const { running, configuration, memory } = await readHaproxyState(engine, container.id);
-  if (!running) return { balancer: name, state: 'unknown', connections: 0, isLastServer: false, unidentifiedPorts: [] };
-  const hosts = parseHosts(memory);
+  if (!running) return undefined;
   const owners = parseContainerIds(configuration);
   const servers = slotsInUse(running.slots).map((slot) => ({ ...slot, container: owners.get(slot.name) }));
+  return { servers, hosts: parseHosts(memory) };
+}
+
+/** Selects the containers that fail the balancer's health check. It queries the balancer only once. */
+export async function selectFailing(
+  engine: Engine,
+  balancer: Balancer,
+  containers: readonly ServingContainer[],
+): Promise<ServingContainer[]> {
+  const found = await readServers(engine, balancer);
+  if (!found) return [];
+  const down = found.servers.filter(({ isUp }) => !isUp);
+  return containers.filter((serving) => down.some((server) => isServerOf(serving, server, found.hosts)));
+}
+
+export async function readServerState(
+  engine: Engine,
+  balancer: Balancer,
+  serving: ServingContainer,
+): Promise<ServerState> {
+  const { name, container } = balancer;
+  const found = await readServers(engine, balancer);
+  if (!found) return { balancer: name, state: 'unknown', connections: 0, isLastServer: false, unidentifiedPorts: [] };
+  const { servers, hosts } = found;
   const matching = servers.filter((server) => isServerOf(serving, server, hosts));
   const unidentified = servers.filter((server) => server.container === undefined && !matching.includes(server));
   const working = servers.filter(({ isUp }) => isUp);

@@ -94,7 +94,9 @@ export async function planBalancer(
       const registryId = await unlessAborted(identifyRegistry(session), signal);
       const { id: engineId } = await engine.identify();
       // Two concurrent calls would undo each other's changes. The lease ends with the session.
-      const lease = await acquireLease(session, leasePath(engineId, service, name), signal, onWait);
+      const lease = await acquireLease(session, leasePath(engineId, service, name), signal, onWait, {
+        outageTimeoutMs: request.timeoutMs,
+      });
       const onDelay = (warning: string): void => context.observer.warn(warning);
       const leased = contextFor(
         bindToLease({ engine, session }, lease, { timeoutMs: request.timeoutMs, signal, onDelay }),

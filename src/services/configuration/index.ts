@@ -2,12 +2,12 @@
  * Stores configuration in ZooKeeper and delivers it to containers. Commands and other modules import from here only.
  */
 export type { AfterDelivery } from './delivery/after-delivery.js';
-export type { RestartDrain, RestartDrainRequest } from './delivery/restart-drain.js';
 export { changeKeys, type ChangeResult } from './store/change.js';
 export type { DeliverySpec } from './delivery/plan-delivery.js';
-export { planSingleDelivery } from './delivery/single-delivery.js';
+export type { DeliveryResult } from './delivery/service-delivery.js';
+export { planSingleDelivery, type SingleDelivery } from './delivery/single-delivery.js';
 export { hasFile, type DeliveryOutcome, type DeliveryRules } from './delivery/container-update.js';
-export { keysSource, templateSource, type DeliverySource } from './delivery/delivery-source.js';
+export { keysSource, templateSource } from './delivery/delivery-source.js';
 export {
   findGoneTargets,
   findNamedTarget,
@@ -15,6 +15,14 @@ export {
   readDeliveryStatus,
   type TargetStatus,
 } from './delivery/delivery-status.js';
+export {
+  findRepeatedDeliveries,
+  groupByFormat,
+  type DeliveryOverrides,
+  type LookupContext,
+} from './delivery/earlier-deliveries.js';
+export { SealedFile } from './delivery/sealed-file.js';
+export { readStoredDeliveries } from './delivery/stored-deliveries.js';
 export { failedRollbackOf, type FailedDeliveryRollback } from './delivery/rollback.js';
 export { parseFilePath, parseTarget, type NamedTarget, type TargetSelector } from './delivery/delivery-targets.js';
 export {
@@ -38,7 +46,12 @@ export { KEY_FORMATS } from './formats/key-formats.js';
 export { parseKey } from './store/keys.js';
 export { FILE_FORMATS, type ConfigurationFile } from './formats/configuration-file.js';
 export { parseFile, type FileOptions } from './formats/parse-file.js';
-export { copyDeliveredFiles, listInheritedPaths, moveDeliveryRecords } from './delivery/hand-over.js';
+export {
+  copyDeliveredFiles,
+  listInheritedPaths,
+  listPathsOfDeliveries,
+  moveDeliveryRecords,
+} from './delivery/hand-over.js';
 export { isReloadDue, updateFile, previewFileUpdate, type OutputFile } from './files/update-file.js';
 export type { ChangedKey, KeyChange } from './store/plan.js';
 export { previewKeys } from './store/preview.js';
@@ -58,4 +71,3 @@ export { watchKeys } from './store/watch-keys.js';
 /** The default root of the configuration. */
 export const CONFIGURATION_ROOT = '/config';
 export type { Skip, SkippedContainer } from './delivery/skips.js';
-export { waitUntilHealthy } from './delivery/wait-until-healthy.js';

@@ -16,6 +16,7 @@ import {
 } from '../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { History, Revision } from './history.js';
+import { withPassedVolumes } from './passed-volumes.js';
 import { finalName } from './replace.js';
 
 export interface Update {
@@ -56,7 +57,12 @@ export interface PresentRevision extends Pick<Successor, 'mayHaveImageValues'> {
  */
 export async function readRevision(engine: Engine, container: ContainerDetails): Promise<PresentRevision> {
   const successor = await describeSuccessor(engine, container, container.image);
-  const spec = withImage(successor.spec, container.image, readDigests(container.labels)['IMAGE']);
+  // A volume that was passed on belongs to this container, and not to its settings.
+  const spec = withImage(
+    withPassedVolumes(successor.spec, []),
+    container.image,
+    readDigests(container.labels)['IMAGE'],
+  );
   const { cluster } = ownerOf(container);
   const labels = { ...spec.labels, ...(cluster !== undefined && { [OWNER_LABEL.cluster]: cluster }) };
   const revision = { spec: { ...spec, name: finalName(container), labels }, imageId: container.imageId };

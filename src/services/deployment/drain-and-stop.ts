@@ -3,8 +3,8 @@ import { isUp, shutDownContainer, type Engine } from '../../engine/index.js';
 import { hasCode, messageOf } from '../../errors.js';
 import { SERVICE_LABEL } from '../registry/index.js';
 import { executeChange, type ChangeOptions } from '../../runtime/change.js';
-import { planDrain } from './drain.js';
-import { findInstance, POLL_INTERVAL_MS, type DeploymentContext } from './instance.js';
+import { findInstance, planDrain, POLL_INTERVAL_MS } from '../serving/index.js';
+import type { DeploymentContext } from './context.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 
 /** The options for a drain within a rollout, which is already being applied and needs no confirmation. */

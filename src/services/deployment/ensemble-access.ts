@@ -3,7 +3,7 @@ import { copyUserFolder, hasOtherCa, mountsUserFolder, readInternalAccess } from
 import type { ContainerSpec } from '../../engine/index.js';
 import { CONNECT_VARIABLE, followEnsemble } from '../registry/index.js';
 import type { Revision } from './history.js';
-import type { DeploymentContext } from './instance.js';
+import type { DeploymentContext } from './context.js';
 
 /** Adds the ensemble's current access to the context, if zkd manages the ensemble. */
 export async function withEnsembleAccess(context: DeploymentContext): Promise<DeploymentContext> {

@@ -3,19 +3,13 @@
  * service. The file is encrypted with a key derived from the network's id, which programs in the containers cannot see.
  * Otherwise those programs could read an old secret, or make an undo mount a path of the host.
  */
-import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 import type { ContainerSpec, ContainerSummary, Engine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
+import { SealedFile } from '../configuration/index.js';
 import { SERVICE_LABEL } from '../registry/index.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
-import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
-import { MIB } from '../../runtime/bytes.js';
-import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
-const HISTORY_PATH = '/.zkd-rollout';
-const VERSION = 1;
-const CIPHER = 'aes-256-gcm';
-const MAX_BYTES = 64 * MIB;
 const CONCURRENCY = 4;
 
 /** The current or desired configuration of a container. `spec` has its final name. */
@@ -37,46 +31,18 @@ export interface History {
   /** Names of the containers that the rollout adds and removes. */
   readonly added: readonly string[];
   readonly removed: readonly string[];
+  /** Whether an undo has returned to `previous`. */
+  readonly isUndone?: boolean;
+  /** While a rollout changes only the number of replicas: the history that applies again when it has ended. */
+  readonly earlier?: History;
 }
 
-async function findKey(engine: Engine, { labels }: ContainerSummary): Promise<Buffer | undefined> {
+const HISTORY_FILE = new SealedFile<History>('/.zkd-rollout', 2);
+
+async function findSecret(engine: Engine, { labels }: ContainerSummary): Promise<string | undefined> {
   const [network] = await engine.listNetworks({ name: labels[SERVICE_LABEL.network] ?? '' });
-  return network && createHash('sha256').update(`${network.id} ${labels[SERVICE_LABEL.service]}`).digest();
+  return network && `${network.id} ${labels[SERVICE_LABEL.service]}`;
 }
-
-function encrypt(history: History, key: Buffer): string {
-  const nonce = randomBytes(12);
-  const cipher = createCipheriv(CIPHER, key, nonce);
-  const data = Buffer.concat([cipher.update(JSON.stringify(history)), cipher.final()]);
-  return JSON.stringify({
-    version: VERSION,
-    nonce: nonce.toString('base64'),
-    tag: cipher.getAuthTag().toString('base64'),
-    data: data.toString('base64'),
-  });
-}
-
-/** Decrypts a history file. Returns undefined if it was modified, or comes from another service or network. */
-function decrypt(fields: Readonly<Record<string, unknown>>, key: Buffer): History | undefined {
-  const bytesOf = (name: string): Buffer => Buffer.from(String(fields[name]), 'base64');
-  try {
-    const decipher = createDecipheriv(CIPHER, key, bytesOf('nonce'), { authTagLength: 16 });
-    decipher.setAuthTag(bytesOf('tag'));
-    const plaintext = Buffer.concat([decipher.update(bytesOf('data')), decipher.final()]);
-    return JSON.parse(plaintext.toString()) as History;
-  } catch (error) {
-    logIgnoredError('A history file that cannot be authenticated must not be used', error);
-    return undefined;
-  }
-}
-
-async function readFile(engine: Engine, id: string): Promise<Buffer | undefined> {
-  const file = await engine.findFile(id, HISTORY_PATH);
-  return file && file.sizeBytes <= MAX_BYTES ? engine.readFile(id, HISTORY_PATH) : undefined;
-}
-
-const writeFile = (engine: Engine, id: string, content: string | Buffer): Promise<void> =>
-  engine.writeFiles(id, [{ path: HISTORY_PATH, content, mode: 0o400, uid: 0, gid: 0 }]);
 
 /** Returns the latest history that these containers have. Rejects with `refused` if a newer zkd has written one. */
 export async function readHistory(
@@ -85,15 +51,8 @@ export async function readHistory(
 ): Promise<History | undefined> {
   let latest: History | undefined;
   await forEachConcurrently(containers, CONCURRENCY, async (container) => {
-    const [file, key] = await Promise.all([readFile(engine, container.id), findKey(engine, container)]);
-    const fields = file && parseStoredObject(file);
-    if (!fields || !key) return;
-    const newer = newerFormatError(`File ${HISTORY_PATH} of container "${container.name}"`, {
-      version: fields['version'],
-      known: VERSION,
-    });
-    if (newer) throw newer;
-    const history = decrypt(fields, key);
+    const secret = await findSecret(engine, container);
+    const history = secret === undefined ? undefined : await HISTORY_FILE.read(engine, container, secret);
     if (history && history.sequence > (latest?.sequence ?? 0)) latest = history;
   });
   return latest;
@@ -105,19 +64,17 @@ export async function writeHistory(
   history: History,
 ): Promise<void> {
   await forEachConcurrently(containers, CONCURRENCY, async (container) => {
-    const key = await findKey(engine, container);
-    if (!key) return;
-    await writeFile(engine, container.id, encrypt(history, key)).catch(
+    const secret = await findSecret(engine, container);
+    if (secret === undefined) return;
+    await HISTORY_FILE.write(engine, container.id, secret, history).catch(
       ignoreError('A removed container needs no history', { only: (error) => hasReason(error, 'no-such-container') }),
     );
   });
 }
 
 /** Copies the history file to a new container, before the old one is removed. */
-export async function copyHistory(engine: Engine, from: string, to: string): Promise<void> {
-  const file = await readFile(engine, from);
-  if (file) await writeFile(engine, to, file);
-}
+export const copyHistory = (engine: Engine, from: string, to: string): Promise<void> =>
+  HISTORY_FILE.copy(engine, from, to);
 
 interface Changes {
   readonly present: readonly Revision[];

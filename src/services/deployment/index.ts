@@ -1,9 +1,8 @@
-/** Takes instances out of service, and replaces or removes them. Commands import only from here. */
-export { planDrain, planUndrain, type DrainResult } from './drain.js';
+/** Replaces, restarts or removes the containers of a service. Commands import only from here. */
 export { planRollout, type RolloutResult } from './rollout.js';
+export type { LastRollout } from './schedule.js';
 export { planRestart, type RestartResult } from './restart.js';
-export type { DeploymentContext } from './instance.js';
-export { InstanceRestartDrain } from './restart-drain.js';
+export type { DeploymentContext } from './context.js';
 export { namesInstance, suggestOwners } from './removal-scope.js';
 export { missingServicesError, type MissingService } from './missing-service.js';
 export type { ServiceRemoval, ServiceRemovalContext } from './remove.js';

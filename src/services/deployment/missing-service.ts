@@ -5,7 +5,8 @@ import { ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { labelledService, RUN_LABEL, withNeighbours } from '../registry/index.js';
 import { describeExternal, describeOtherScope, isRemovable } from './removal-scope.js';
-import { describeMissingService, inspectContainers, type Scope } from './scope.js';
+import { describeMissingService, inspectContainers } from './scope.js';
+import type { Scope } from '../serving/index.js';
 
 export interface MissingService {
   readonly service: string;

@@ -13,7 +13,8 @@ import {
   RUN_LABEL,
   withNeighbours,
 } from '../registry/index.js';
-import { explainSkip, inspectContainers, wasCreatedFor, type Scope, type ServiceContainers } from './scope.js';
+import { explainSkip, inspectContainers, wasCreatedFor, type ServiceContainers } from './scope.js';
+import type { Scope } from '../serving/index.js';
 
 const SWARM_SERVICE_LABEL = 'com.docker.swarm.service.name';
 

@@ -8,8 +8,8 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { findBalancers, selectFollowers } from '../balancer/index.js';
 import { moveDeliveryRecords } from '../configuration/index.js';
 import { findRegistryId, runUnderLease, type FailedContainer } from '../registry/index.js';
-import type { DeploymentContext } from './instance.js';
-import { checkVolumes, predictVolumes, type VolumeOutcome } from './removed-volumes.js';
+import type { DeploymentContext } from './context.js';
+import { checkVolumes, predictVolumes, removePassedVolumes, type VolumeOutcome } from './removed-volumes.js';
 
 export interface ServiceRemovalContext extends Omit<DeploymentContext, 'session'> {
   /** Undefined if the ensemble no longer exists. */
@@ -106,4 +106,5 @@ async function removeOne(
   // The records go first, because a repeated command finds them only through the container.
   if (session) await moveDeliveryRecords(session, await engine.identify(), container.name, null);
   await engine.removeContainer(container.id, { anonymousVolumes: removesVolumes }).catch(ignoreMissing);
+  if (removesVolumes) await removePassedVolumes(container, engine);
 }

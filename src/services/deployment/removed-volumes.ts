@@ -1,5 +1,8 @@
 /** Determines what happens to the volumes of the containers that `containers rm` removes. */
 import { isAnonymousVolume, type ContainerSummary, type Engine } from '../../engine/index.js';
+import { hasReason } from '../../errors.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { listPassedVolumes } from './passed-volumes.js';
 
 export interface VolumeOutcome {
   readonly keptVolumes: readonly string[];
@@ -29,6 +32,14 @@ export async function predictVolumes(
   const all = await engine.listContainers({});
   const shared = volumesOf(all.filter((other) => !containers.some(({ id }) => id === other.id)));
   return divideVolumes(containers, (name) => !isAnonymousVolume(name) || shared.includes(name));
+}
+
+/** Removes the volumes that a rollout has passed on to a container, which must have been removed already. */
+export async function removePassedVolumes(container: ContainerSummary, engine: Engine): Promise<void> {
+  const ignoreInUse = ignoreError('Like the engine, zkd keeps a volume that another container uses', {
+    only: (error) => hasReason(error, 'volume-in-use'),
+  });
+  for (const volume of listPassedVolumes(container)) await engine.removeVolume(volume).catch(ignoreInUse);
 }
 
 /** Reads the outcome after the removal, because the engine does not report a volume that it has kept. */

@@ -5,7 +5,6 @@ import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../../en
 import { ZkdError } from '../../errors.js';
 import {
   classifyContainer,
-  describeAgentWait,
   effectiveHealth,
   findAgent,
   findFilterMismatch,
@@ -15,17 +14,20 @@ import {
   readMarks,
   runUnderLease,
   SERVICE_LABEL,
-  startAgentCommand,
 } from '../registry/index.js';
-import { waitUntil } from '../../runtime/async/retry-until.js';
 import { rollBack } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { acceptsConnections, awaitServing } from './await-serving.js';
-import { rejectLastServer } from './balancer-guards.js';
+import {
+  acceptsConnections,
+  awaitAgent,
+  awaitServing,
+  findInstance,
+  planUndrain,
+  rejectLastServer,
+  type Instance,
+} from '../serving/index.js';
+import type { DeploymentContext } from './context.js';
 import { copyNetworksAndFiles } from './carry-over.js';
-import { isAgentRunning } from './condition.js';
-import { planUndrain } from './drain.js';
-import { findInstance, POLL_INTERVAL_MS, type DeploymentContext, type Instance } from './instance.js';
 import { drainAndStop } from './drain-and-stop.js';
 import { step } from '../../runtime/step-observer.js';
 
@@ -45,6 +47,8 @@ interface Replacement {
   readonly announceStop: () => void;
   /** Rejects if an earlier replacement, or the container `next`, has failed. */
   readonly verify: (next: ContainerDetails | undefined) => Promise<void>;
+  /** Called when the old container has stopped for good, and still exists. */
+  readonly beforeRemoval: (next: ContainerDetails) => Promise<void>;
 }
 
 export { nextName };
@@ -68,33 +72,24 @@ export async function replaceContainer(
   const { old, spec, runningNextId, order, verify } = replacement;
   const { engine } = context;
   await verify(undefined);
-  if (order === 'stop-first') await awaitAgent(old, context);
+  if (order === 'stop-first') await awaitAgent(context, (suggestions) => noAgentError(old.name, suggestions));
   const labels = { ...spec.labels, [REPLACES_LABEL]: old.name, [ORDER_LABEL]: order };
   const id = runningNextId ?? (await engine.createContainer({ ...spec, name: nextName(old.name), labels }));
   const next = await runUnderLease(engine, () => handOver(replacement, id, context)).catch(async (error: unknown) => {
     throw await rollBackReplacement(error, replacement, id, context);
   });
+  await replacement.beforeRemoval(next);
   // The old container's anonymous volumes are kept, as with "docker rm".
   await engine.removeContainer(old.id, { force: true });
   await renameToFinalName(id, old.name, context);
   return next;
 }
 
-/**
- * Waits until an agent is running. Without one, the old container would be stopped for a new one that can never become
- * ready.
- */
-export async function awaitAgent(old: ContainerSummary, context: DeploymentContext): Promise<void> {
-  const { engine, session, root, observer, signal, timeoutMs } = context;
-  if (await isAgentRunning(context)) return;
-  const { filter } = await findAgent(session, (await engine.identify()).id, root);
-  observer.warn(describeAgentWait(filter));
-  if (await waitUntil(() => isAgentRunning(context), { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
-  throw new ZkdError('timeout', `No agent is running to register a new container, so "${old.name}" was not stopped`, {
-    suggestions: [startAgentCommand(filter)],
-    details: { container: old.name },
+const noAgentError = (name: string, suggestions: ZkdError['suggestions']): ZkdError =>
+  new ZkdError('timeout', `No agent is running to register a new container, so "${name}" was not stopped`, {
+    suggestions,
+    details: { container: name },
   });
-}
 
 /** Rejects if the agent's filter would exclude the replacement of a container, before that container is stopped. */
 async function rejectExcluded(

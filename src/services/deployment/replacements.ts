@@ -1,28 +1,36 @@
 /** Plans the replacements of one rollout, and checks that its new containers keep working. */
 import {
   isUp,
-  readLogTail,
   uptimeMsOf,
   type ContainerDetails,
   type ContainerSpec,
   type ContainerSummary,
 } from '../../engine/index.js';
-import { hasCode, ZkdError } from '../../errors.js';
-import { readMarks, hasAnnouncedRestart, HealthWait } from '../registry/index.js';
+import { isNotReady, readMarks } from '../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatList } from '../../runtime/text/plural.js';
-import { awaitServing } from './await-serving.js';
-import { describeLeftVolumes, describeLostAddresses, findLeftVolumes, type LeftVolume } from './carry-over.js';
-import { findBalancerFailure, findEngineFailure, isOutOfOrder, type Condition } from './condition.js';
-import { planUndrain } from './drain.js';
-import { findInstance, POLL_INTERVAL_MS, type DeploymentContext, type Instance } from './instance.js';
+import {
+  awaitServing,
+  findInstance,
+  isOutOfOrder,
+  planUndrain,
+  UpdatedReplicas,
+  type Condition,
+  type Instance,
+} from '../serving/index.js';
+import type { DeploymentContext } from './context.js';
+import { AnonymousVolumes, describePassedVolumes, type VolumeOptions } from './anonymous-volumes.js';
+import { describeLostAddresses } from './carry-over.js';
 import { findExclusiveSources, findSharedResource, sharedResourceError } from './order.js';
+import { withPassedVolumes } from './passed-volumes.js';
 import { isReplacement, replaceContainer, revertReplacement, type Order } from './replace.js';
 import { drainAndStop, stopWithTimeout } from './drain-and-stop.js';
 import type { Revision } from './history.js';
 import { pinImage } from './images.js';
+import { setbackError } from './setback-error.js';
+import type { AnonymousVolume } from './written-volumes.js';
 
-export interface ReplaceOptions {
+export interface ReplaceOptions extends VolumeOptions {
   /** The order of starting and stopping. By default it depends on the volumes of each container. */
   readonly order?: Order;
   /** How long a container may take to stop. By default its own stop timeout applies. */
@@ -44,18 +52,21 @@ export const describeRepair = (name: string, cause: string): string => `${name} 
 export class Replacements {
   /** Whether the engine has the images that an undo needs. */
   canUndo = true;
+  readonly volumes: AnonymousVolumes;
   readonly #service: string;
   readonly #options: ReplaceOptions;
   readonly #context: DeploymentContext;
-  /** The new containers by id, as they were when they were accepted. */
-  readonly #accepted = new Map<string, Pick<ContainerDetails, 'name' | 'restarts'>>();
-  readonly #unreportedVolumes: LeftVolume[] = [];
+  readonly #updated: UpdatedReplicas;
+  /** Whether a new container has taken the place of an old one, in this run or in an interrupted one. */
+  #hasAccepted = false;
   #hasReplaced = false;
 
   constructor(service: string, options: ReplaceOptions, context: DeploymentContext) {
     this.#service = service;
     this.#options = options;
     this.#context = context;
+    this.#updated = new UpdatedReplicas(context);
+    this.volumes = new AnonymousVolumes(service, options, context);
   }
 
   get hasReplaced(): boolean {
@@ -69,37 +80,41 @@ export class Replacements {
   async plan(old: ContainerSummary, condition: Condition, spec: ContainerSpec, runningNextId?: string): Promise<Step> {
     const { engine, observer } = this.#context;
     const { stopTimeoutMs } = this.#options;
-    const exclusive = formatList(await findExclusiveSources(engine, old, spec));
+    const exclusive = await findExclusiveSources(engine, old, spec);
     const shared = await findSharedResource(engine, old, spec);
-    // Stopping a container that is out of order interrupts nothing, so the user does not have to allow it.
-    const mustStopFirst = exclusive !== '' || (shared !== undefined && isOutOfOrder(condition));
-    const order = this.#options.order ?? (mustStopFirst ? 'stop-first' : 'start-first');
-    if (order === 'start-first' && shared !== undefined && runningNextId === undefined)
-      throw sharedResourceError(old, shared);
+    const chooseOrder = (passed: readonly AnonymousVolume[]): { order: Order; reason: string } => {
+      const sources = formatList([...exclusive, ...describePassedVolumes(passed)]);
+      // Stopping a container that is out of order interrupts nothing, so the user does not have to allow it.
+      const mustStopFirst = sources !== '' || (shared !== undefined && isOutOfOrder(condition));
+      const order = this.#options.order ?? (mustStopFirst ? 'stop-first' : 'start-first');
+      if (order === 'start-first' && shared !== undefined && runningNextId === undefined)
+        throw sharedResourceError(old, shared);
+      return { order, reason: sources === '' ? '' : `, because it is the only replica that writes to ${sources}` };
+    };
+    const plannedVolumes = await this.volumes.selectPassed(old, spec, runningNextId);
+    const planned = chooseOrder(plannedVolumes);
+    await this.volumes.warnIfImageIsHidden(old, spec, plannedVolumes);
     for (const loss of describeLostAddresses(old)) observer.warn(loss);
-    this.#unreportedVolumes.push(...findLeftVolumes(old, spec));
-    const reason = exclusive === '' ? '' : `, because it is the only replica that writes to ${exclusive}`;
-    const announceStop = (): void => {
-      if (isOutOfOrder(condition)) return;
-      observer.warn(`${old.name} is unavailable until its replacement is ready: it is stopped first${reason}`);
+    await this.volumes.noteLeft(old, spec);
+    const run = async (): Promise<void> => {
+      // The container may have written to a volume while the earlier ones were replaced.
+      const passed = await this.volumes.selectPassed(old, spec, runningNextId);
+      const { order, reason } = chooseOrder(passed);
+      const announceStop = (): void => {
+        if (isOutOfOrder(condition)) return;
+        observer.warn(`${old.name} is unavailable until its replacement is ready: it is stopped first${reason}`);
+      };
+      const beforeRemoval = (next: ContainerDetails): Promise<void> => this.volumes.checkAfterStop(old, spec, next);
+      const settings = { spec: withPassedVolumes(spec, passed), order, stopTimeoutMs };
+      this.#updated.delete(old.id);
+      const verify = (next: ContainerDetails | undefined): Promise<void> => this.verify(next);
+      const replacement = { ...settings, old, runningNextId, announceStop, verify, beforeRemoval };
+      const next = await replaceContainer(replacement, this.#context);
+      this.include({ ...next, name: old.name });
+      this.#hasReplaced = true;
     };
-    return {
-      text: order === 'stop-first' ? `replace ${old.name} (stop it first${reason})` : `replace ${old.name}`,
-      run: async () => {
-        this.#accepted.delete(old.id);
-        const verify = (next: ContainerDetails | undefined): Promise<void> => this.verify(next);
-        const replacement = { old, spec, runningNextId, order, stopTimeoutMs, announceStop, verify };
-        const { id, restarts } = await replaceContainer(replacement, this.#context);
-        this.#accepted.set(id, { name: old.name, restarts });
-        this.#hasReplaced = true;
-      },
-    };
-  }
-
-  /** Prints one warning about the anonymous volumes of the replacements that were planned since the last call. */
-  warnAboutLeftVolumes(): void {
-    const left = this.#unreportedVolumes.splice(0);
-    if (left.length > 0) this.#context.observer.warn(describeLeftVolumes(this.#service, left));
+    const suffix = planned.order === 'stop-first' ? ` (stop it first${planned.reason})` : '';
+    return { text: `replace ${old.name}${suffix}`, run };
   }
 
   /** Plans to wait for a running container that is not in service, and to replace it if it does not get there. */
@@ -134,7 +149,7 @@ export class Replacements {
     this.#context.observer.warn(describeRepair(desired.spec.name, cause));
     const spec = await pinImage(this.#context.engine, desired);
     const replacement = await this.plan(instance.container, { kind: 'failed', cause }, spec);
-    this.warnAboutLeftVolumes();
+    this.volumes.warnAboutLeft();
     await replacement.run();
   }
 
@@ -146,7 +161,7 @@ export class Replacements {
       await awaitServing(instance, { ...this.#context, timeoutMs: Math.min(remainingMs, timeoutMs) });
       return true;
     } catch (error) {
-      if (hasCode(error, 'timeout')) return false;
+      if (isNotReady(error)) return false;
       throw error;
     }
   }
@@ -176,61 +191,21 @@ export class Replacements {
    * interrupted rollout, which must not go on to replace the other containers if this one fails.
    */
   include(container: ContainerDetails): void {
-    const { id, name, restarts } = container;
-    if (isReplacement(container)) this.#accepted.set(id, { name, restarts });
+    if (!isReplacement(container)) return;
+    this.#updated.add(container);
+    this.#hasAccepted = true;
   }
 
   /**
-   * Checks the new containers, and rejects with `timeout` if one has failed. Call this before each removal, and at the
+   * Checks the new containers, and rejects with `negative` if one has failed. Call this before each removal, and at the
    * end. `next` is the new container of the replacement in progress.
    */
   async verify(next?: ContainerDetails): Promise<void> {
-    const { engine } = this.#context;
-    const containers = new Map(this.#accepted);
-    if (next) containers.set(next.id, next);
-    const results = await Promise.all(
-      [...containers].map(async ([id, { name, restarts }]) => {
-        const cause = await this.#findLastingFailure(id, restarts);
-        return cause === undefined ? [] : [{ container: name, cause, log: await readLogTail(engine, id) }];
-      }),
-    );
-    const failures = results.flat();
-    if (failures.length === 0) return;
-    const lines = failures.flatMap(({ container, cause, log }) => [
-      `Container "${container}" has failed since it was rolled out: ${cause}`,
-      ...log.map((line) => `  | ${line}`),
-    ]);
-    throw new ZkdError('timeout', lines.join('\n'), {
-      suggestions: this.#accepted.size > 0 && this.canUndo ? [cmd`zkd containers rollout ${this.#service} --undo`] : [],
-      details: { lacking: failures },
-    });
-  }
-
-  /** Returns why a container has failed. If `config sync` is restarting it, waits for the result of that first. */
-  async #findLastingFailure(id: string, restarts: number): Promise<string | undefined> {
-    const { engine, session } = this.#context;
-    const wait = new HealthWait(this.#context);
-    const { id: engineId } = await engine.identify();
-    let wasRestarted = false;
-    let failure: string | undefined;
-    const isRestarting = async (): Promise<boolean> =>
-      hasAnnouncedRestart(await readMarks(session, engineId), id, session);
-    const isDecided = async (): Promise<boolean> => {
-      wasRestarted ||= await isRestarting();
-      failure = await this.#findFailure(id, restarts, wait);
-      if (!(await isRestarting())) return failure === undefined || !wasRestarted;
-      wasRestarted = true;
-      return false;
-    };
-    await wait.until(async () => ((await isDecided()) ? 'decided' : undefined), POLL_INTERVAL_MS);
-    return failure;
-  }
-
-  async #findFailure(id: string, restarts: number, wait: HealthWait): Promise<string | undefined> {
-    const current = await this.#context.engine.findContainer(id);
-    wait.extendIfStarting(current);
-    const failure = findEngineFailure(current, { restarts });
-    if (failure !== undefined) return failure;
-    return findBalancerFailure(await findInstance(id, this.#context), this.#context);
+    if (next) this.#updated.add(next);
+    const setbacks = await this.#updated.findSetbacks();
+    if (setbacks.length === 0) return;
+    const undo = cmd`zkd containers rollout ${this.#service} --undo`;
+    const suggestions = this.#hasAccepted && this.canUndo ? [undo] : [];
+    throw await setbackError(this.#context.engine, setbacks, { event: 'it was rolled out', suggestions });
   }
 }

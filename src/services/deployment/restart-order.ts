@@ -1,22 +1,40 @@
 /** Decides which containers `containers restart` restarts, and in which order. Pure. */
-import type { ContainerDetails } from '../../engine/index.js';
-import { STOP_CODES } from '../../runtime/stop-codes.js';
-import { classifyContainer, isDrained, restartMark, type Marks } from '../registry/index.js';
+import type { ContainerDetails, ContainerSummary } from '../../engine/index.js';
+import { isDrained, restartedContainerOf, type Marks } from '../registry/index.js';
 import type { SkippedReplica } from '../registry/replicas/index.js';
+import { BEING_REPLACED, classifyReplica, isBeingReplaced } from '../serving/index.js';
+import { finalName } from './replace.js';
 
-/** A delivery names its files in the mark of its drain. This command has none. */
-export const NO_FILES: readonly string[] = [];
+/** What the engine and the registry say about all containers. */
+export interface RestartFacts {
+  readonly containers: readonly ContainerSummary[];
+  readonly marks: Marks;
+}
+
+export interface RestartOrder {
+  readonly containers: readonly ContainerDetails[];
+  readonly skipped: readonly SkippedReplica[];
+  /** The containers that stay drained afterwards, by id. */
+  readonly drainedIds: ReadonlySet<string>;
+}
 
 export const verbOf = ({ state }: ContainerDetails): 'start' | 'restart' => (state === 'exited' ? 'start' : 'restart');
 
+/** A container and its replacement may share a volume that tolerates only one writer, so only a rollout starts them. */
+export function belongsToRollout(container: ContainerDetails, { containers, marks }: RestartFacts): boolean {
+  if (isBeingReplaced(marks, container.id)) return true;
+  const isCounterpart = (other: ContainerSummary): boolean =>
+    other.id !== container.id && finalName(other) === finalName(container);
+  return container.state === 'exited' && containers.some(isCounterpart);
+}
+
 /** Returns why a container is left as it is. One that has crashed is started. */
-export function findSkipCause({ state, exitCode }: ContainerDetails): string | undefined {
-  switch (state) {
-    case 'running':
-    case 'restarting':
-      return undefined;
+export function findSkipCause(container: ContainerDetails, facts: RestartFacts): string | undefined {
+  if (belongsToRollout(container, facts)) return BEING_REPLACED;
+  if (classifyReplica(container).kind !== 'stopped') return undefined;
+  switch (container.state) {
     case 'exited':
-      return STOP_CODES.report.includes(exitCode ?? 0) ? `it was stopped (exit code ${exitCode ?? 0})` : undefined;
+      return `it was stopped (exit code ${container.exitCode ?? 0})`;
     case 'created':
       return 'it was never started';
     case 'paused':
@@ -26,38 +44,22 @@ export function findSkipCause({ state, exitCode }: ContainerDetails): string | u
   }
 }
 
-/** Whether anything but an interrupted run of this command keeps the container out of service. */
-export function staysDrained(marks: Marks, containerId: string): boolean {
-  const others = new Set(marks);
-  others.delete(restartMark(containerId, NO_FILES));
-  return isDrained(others, containerId);
-}
-
-/**
- * Puts the containers that serve requests last, so that they are touched only after the others have worked. One that an
- * interrupted run has left drained comes first, because no failure of another may keep it out of service.
- */
-export function orderRestarts(
-  containers: readonly ContainerDetails[],
-  marks: Marks,
-): { containers: ContainerDetails[]; skipped: SkippedReplica[]; drainedIds: Set<string>; leftoverIds: string[] } {
-  const isLeftover = ({ id }: ContainerDetails): boolean => marks.has(restartMark(id, NO_FILES));
+/** Puts the containers that serve requests last, so that they are touched only after the others have worked. */
+export function orderRestarts(replicas: readonly ContainerDetails[], facts: RestartFacts): RestartOrder {
+  // The drains of other restarts end before this one starts.
+  const lasting = new Set([...facts.marks].filter((mark) => restartedContainerOf(mark) === undefined));
   const rankOf = (container: ContainerDetails): number => {
-    if (isLeftover(container)) return 0;
-    if (container.state !== 'running') return 1;
-    return classifyContainer(container).kind !== 'ready' || isDrained(marks, container.id) ? 2 : 3;
+    if (container.state !== 'running') return 0;
+    return classifyReplica(container).kind !== 'ready' || isDrained(lasting, container.id) ? 1 : 2;
   };
-  const selected = containers.filter((container) => findSkipCause(container) === undefined);
-  const skipped = containers.flatMap((container) => {
-    const cause = findSkipCause(container);
+  const selected = replicas.filter((container) => findSkipCause(container, facts) === undefined);
+  const skipped = replicas.flatMap((container) => {
+    const cause = findSkipCause(container, facts);
     return cause === undefined ? [] : [{ container: container.name, cause }];
   });
   return {
     containers: selected.toSorted((a, b) => rankOf(a) - rankOf(b)),
     skipped,
-    leftoverIds: containers
-      .filter((container) => !selected.includes(container) && isLeftover(container))
-      .map(({ id }) => id),
-    drainedIds: new Set(selected.map(({ id }) => id).filter((id) => staysDrained(marks, id))),
+    drainedIds: new Set(selected.map(({ id }) => id).filter((id) => isDrained(lasting, id))),
   };
 }

@@ -1,16 +1,11 @@
 /** Restarts one container of a service: drains it, restarts it, and waits until it gets requests again. */
 import { readLogTail, type ContainerDetails } from '../../engine/index.js';
-import { hasReason, messageOf, ZkdError } from '../../errors.js';
-import { withRollback } from '../../runtime/rollback.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { step } from '../../runtime/step-observer.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { waitUntilHealthy } from '../configuration/index.js';
-import { announceRestart, readMarks, runUnderLease } from '../registry/index.js';
-import { awaitServing } from './await-serving.js';
-import { isAgentRunning } from './condition.js';
-import { findInstance, type DeploymentContext } from './instance.js';
-import { InstanceRestartDrain } from './restart-drain.js';
-import { NO_FILES, staysDrained, verbOf } from './restart-order.js';
+import { takeTurn, waitUntilHealthy, type Turn, type UpdatedReplicas } from '../serving/index.js';
+import type { DeploymentContext } from './context.js';
+import { verbOf } from './restart-order.js';
 
 export interface RestartContext extends DeploymentContext {
   /** How long a container may take to stop. The default is its own setting. */
@@ -25,64 +20,44 @@ export interface RestartedContainer {
   readonly drained: boolean;
 }
 
-export async function createRestartDrain(containerId: string, context: RestartContext): Promise<InstanceRestartDrain> {
-  const { id: engineId } = await context.engine.identify();
-  const request = { ...context, engineId, containerId, paths: NO_FILES };
-  return new InstanceRestartDrain(request, (text) => context.observer.warn(text));
+interface RestartRun {
+  readonly updated: UpdatedReplicas;
+  /** Whether an agent was running at the start. Each replica then has to be registered again. */
+  readonly needsAgent: boolean;
 }
 
-/** Rejects with `timeout` if the container does not get back into service. It is then no longer drained by this run. */
+/** Rejects if the container does not get back into service. It is then no longer drained by this run. */
 export async function restartReplica(
   container: ContainerDetails,
+  { updated, needsAgent }: RestartRun,
   context: RestartContext,
 ): Promise<RestartedContainer> {
-  const { engine, session, observer } = context;
-  const { id, name } = container;
-  const { id: engineId } = await engine.identify();
-  // Without an agent, nothing would return a drained instance to its balancer.
-  const hasAgent = await isAgentRunning(context);
-  // The records name the services, and are gone during the restart.
-  const instance = hasAgent ? await findInstance(id, context) : undefined;
-  const drain = await createRestartDrain(id, context);
+  const { observer } = context;
+  const { name } = container;
   const stepName = `${verbOf(container)} ${name}`;
-  const restart = async (): Promise<void> => {
-    if (hasAgent && container.state === 'running') {
-      observer.update(stepName, 'waiting until its connections have closed');
-      await drain.drain();
-      for (const warning of drain.warnings) observer.warn(`${name}: ${warning}`);
-    }
+  const restart = async (turn: Turn): Promise<RestartedContainer> => {
     observer.update(stepName, 'waiting until it is healthy');
-    await restartUntilHealthy(container, context);
-  };
-  const release = {
-    description: `put ${name} back into service`,
-    suggestions: [cmd`zkd containers undrain ${name}`],
-    run: () => drain.release(),
-  };
-  const drained = await step(context, stepName, async () => {
-    await announceRestart(session, engineId, id, () => withRollback(() => runUnderLease(engine, restart), [release]));
-    await drain.release();
-    if (staysDrained(await readMarks(session, engineId), id)) return true;
+    const healthy = await restartUntilHealthy(container, context);
     observer.update(stepName, 'waiting until it is registered');
-    const current = (await engine.findContainer(id)) ?? container;
-    if (instance) await awaitServing({ ...instance, container: current }, context);
-    return false;
-  });
-  return { name, action: `${verbOf(container)}ed`, drained };
+    const drained = (await turn.returnToService()) === 'drained';
+    updated.add(healthy);
+    return { name, action: `${verbOf(container)}ed`, drained };
+  };
+  return step(context, stepName, () => takeTurn(container, context, { needsAgent }, restart));
 }
 
-async function restartUntilHealthy(container: ContainerDetails, context: RestartContext): Promise<void> {
+async function restartUntilHealthy(container: ContainerDetails, context: RestartContext): Promise<ContainerDetails> {
   const { engine, stopTimeoutMs } = context;
   const { id, name } = container;
   await engine.restartContainer(id, stopTimeoutMs === undefined ? undefined : { timeoutMs: stopTimeoutMs });
   try {
-    await waitUntilHealthy(engine, { container, wasRestarted: true }, context);
+    return await waitUntilHealthy(engine, { container, wasRestarted: true }, context);
   } catch (error) {
-    if (!hasReason(error, 'unwell')) throw error;
-    const cause = messageOf(error);
+    if (!(error instanceof ZkdError) || !hasReason(error, 'unwell')) throw error;
+    const { code, message: cause } = error;
     const log = await readLogTail(engine, id);
     const lines = [`Container "${name}" is not ready: ${cause}`, ...log.map((line) => `  | ${line}`)];
-    throw new ZkdError('timeout', lines.join('\n'), {
+    throw new ZkdError(code, lines.join('\n'), {
       details: { lacking: [{ container: name, cause, log }] },
       suggestions: [advice`To see more of its log: ${cmd`zkd containers logs ${name}`}`],
     });

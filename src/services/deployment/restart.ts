@@ -7,11 +7,25 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { inspectAll } from '../../servers/access/index.js';
 import { labelledService, OWNER_LABEL, readMarks, runUnderLease, viewEngine } from '../registry/index.js';
 import { findReplicas, noReplicasError, type SkippedReplica } from '../registry/replicas/index.js';
-import { findEngineFailure, isAgentRunning } from './condition.js';
-import { findInstance, type DeploymentContext } from './instance.js';
+import {
+  adviseOnRollout,
+  findInstance,
+  isAgentRunning,
+  releaseAbandonedDrains,
+  UpdatedReplicas,
+} from '../serving/index.js';
+import type { DeploymentContext } from './context.js';
 import { leaseService } from './lease.js';
-import { findSkipCause, orderRestarts, verbOf } from './restart-order.js';
-import { createRestartDrain, restartReplica, type RestartContext, type RestartedContainer } from './restart-replica.js';
+import {
+  belongsToRollout,
+  findSkipCause,
+  orderRestarts,
+  verbOf,
+  type RestartFacts,
+  type RestartOrder,
+} from './restart-order.js';
+import { restartReplica, type RestartContext, type RestartedContainer } from './restart-replica.js';
+import { setbackError } from './setback-error.js';
 
 export interface RestartResult {
   readonly service: string;
@@ -20,21 +34,16 @@ export interface RestartResult {
   readonly skipped: readonly SkippedReplica[];
 }
 
-interface RestartSchedule {
+interface RestartSchedule extends RestartOrder {
   readonly service: string;
-  readonly containers: readonly ContainerDetails[];
-  readonly skipped: readonly SkippedReplica[];
-  /** The containers that stay drained afterwards, by id. */
-  readonly drainedIds: ReadonlySet<string>;
-  /** The skipped containers that a killed run has left drained, by id. */
-  readonly leftoverIds: readonly string[];
+  readonly facts: RestartFacts;
 }
 
 /** Plans the restart of a service or of one container. Rejects if there is nothing that zkd would restart. */
 export async function planRestart(name: string, context: RestartContext): Promise<ChangePlan<RestartResult>> {
   const planned = await buildSchedule(name, context);
-  if (!(await isAgentRunning(context)))
-    context.observer.warn('No agent is running, so zkd drains no container, and waits only until each is healthy');
+  const needsAgent = await isAgentRunning(context);
+  if (!needsAgent) context.observer.warn('No agent is running, so no container is registered after its restart');
   const { service, containers, skipped, drainedIds } = planned;
   const toPreview = (container: ContainerDetails): RestartedContainer => ({
     name: container.name,
@@ -47,8 +56,11 @@ export async function planRestart(name: string, context: RestartContext): Promis
     async apply() {
       // A restart excludes deliveries too, because they may take another replica out of service.
       const leased = { ...context, ...(await leaseService(service, 'rollout', context)) };
-      // Plan again, because the previous holder of the lease may have replaced the containers.
-      return runUnderLease(leased.engine, async () => runSchedule(await buildSchedule(name, leased), leased));
+      return runUnderLease(leased.engine, async () => {
+        await releaseAbandonedDrains([service], leased);
+        // Plan again, because the previous holder of the lease may have replaced the containers.
+        return runSchedule(await buildSchedule(name, leased), needsAgent, leased);
+      });
     },
   };
 }
@@ -61,14 +73,16 @@ async function buildSchedule(name: string, context: DeploymentContext): Promise<
     inspectAll(engine, replicas.containers),
     readMarks(session, view.engine.id),
   ]);
-  const order = orderRestarts(inspected, marks);
+  const facts = { containers: view.containers, marks };
+  const order = orderRestarts(inspected, facts);
   const skipped = [...order.skipped, ...replicas.skipped];
   for (const skip of skipped) observer.warn(describeSkip(skip));
   const [first] = inspected;
   if (!first) throw noReplicasError(replicas, view);
   const service = replicas.service ?? (await findServiceOf(first, context));
-  if (order.containers.length === 0) throw nothingRunsError(name, inspected);
-  return { ...order, service, skipped };
+  if (order.containers.length > 0) return { ...order, service, skipped, facts };
+  const isInRollout = inspected.some((container) => belongsToRollout(container, facts));
+  throw isInRollout ? unfinishedRolloutError(name, service) : nothingRunsError(name, inspected);
 }
 
 const describeSkip = ({ container, cause }: SkippedReplica): string => `Skipped ${container}: ${cause}`;
@@ -85,6 +99,12 @@ async function findServiceOf({ id, name, labels }: ContainerDetails, context: De
   }
   return labelledService(labels) ?? (services.toSorted()[0] as string);
 }
+
+const unfinishedRolloutError = (name: string, service: string): ZkdError =>
+  new ZkdError('refused', `"${name}" was not restarted, because a rollout of "${service}" has not finished`, {
+    suggestions: [adviseOnRollout(service)],
+    details: { reason: 'unfinished-rollout', service },
+  });
 
 function nothingRunsError(name: string, containers: readonly ContainerDetails[]): ZkdError {
   const namesIn = (...states: string[]): string[] =>
@@ -104,47 +124,46 @@ function nothingRunsError(name: string, containers: readonly ContainerDetails[])
   );
 }
 
-async function runSchedule(schedule: RestartSchedule, context: RestartContext): Promise<RestartResult> {
+async function runSchedule(
+  schedule: RestartSchedule,
+  needsAgent: boolean,
+  context: RestartContext,
+): Promise<RestartResult> {
   const { engine, observer, signal } = context;
   const skipped = [...schedule.skipped];
-  const done = new Map<string, RestartedContainer>();
+  const done: RestartedContainer[] = [];
+  const updated = new UpdatedReplicas(context);
   const pending = [...schedule.containers];
   try {
-    for (const id of schedule.leftoverIds) await (await createRestartDrain(id, context)).release();
     for (let next = pending.shift(); next; next = pending.shift()) {
       signal.throwIfAborted();
       // Somebody may have stopped the container since the plan, and a restart would start it again.
       const current = await engine.findContainer(next.id);
-      const cause = current ? findSkipCause(current) : 'it has been removed';
+      const cause = current ? findSkipCause(current, schedule.facts) : 'it has been removed';
       if (current && cause === undefined) {
-        done.set(current.id, await restartReplica(current, context));
+        done.push(await restartReplica(current, { updated, needsAgent }, context));
       } else {
         const skip = { container: next.name, cause: cause as string };
         observer.warn(describeSkip(skip));
         skipped.push(skip);
       }
-      await checkStillRunning(done, context);
+      await rejectSetbacks(updated, context);
     }
   } catch (error) {
-    throw error instanceof ZkdError ? withProgress(error, [...done.values()], pending) : error;
+    throw error instanceof ZkdError ? withProgress(error, done, pending) : error;
   }
-  return { service: schedule.service, containers: [...done.values()], skipped };
+  return { service: schedule.service, containers: done, skipped };
 }
 
 /** Rejects if a container has failed since its restart, because the next ones may fail in the same way. */
-async function checkStillRunning(
-  done: ReadonlyMap<string, RestartedContainer>,
-  { engine }: DeploymentContext,
-): Promise<void> {
-  for (const [id, { name }] of done) {
-    // An explicit restart resets the engine's count.
-    const cause = findEngineFailure(await engine.findContainer(id), { restarts: 0 });
-    if (cause === undefined) continue;
-    throw new ZkdError('timeout', `Container "${name}" has failed after its restart: ${cause}`, {
-      details: { container: name },
-      suggestions: [advice`To see its log: ${cmd`zkd containers logs ${name} --tail 50`}`],
-    });
-  }
+async function rejectSetbacks(updated: UpdatedReplicas, { engine }: DeploymentContext): Promise<void> {
+  const setbacks = await updated.findSetbacks();
+  if (setbacks.length === 0) return;
+  const suggestions = setbacks.map(
+    ({ container }) => advice`To see more of its log: ${cmd`zkd containers logs ${container} --tail 50`}`,
+  );
+  const error = await setbackError(engine, setbacks, { event: 'its restart', suggestions });
+  throw error.with({ details: { container: setbacks[0]?.container } });
 }
 
 function withProgress(

@@ -1,24 +1,32 @@
 /** `containers rollout`: changes the image, the settings or the number of a service's containers, one at a time. */
-import { listInheritedPaths } from '../configuration/index.js';
-import { hasCode, hasReason, ZkdError } from '../../errors.js';
+import { listInheritedPaths, readStoredDeliveries } from '../configuration/index.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { chooseImage, previewImage, type ImageRequest, type PullPolicy } from '../../engine/images/index.js';
-import { runUnderLease } from '../registry/index.js';
+import { isNotReady, runUnderLease } from '../registry/index.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { adviseOnBrokenBalancers } from './balancer-guards.js';
-import { isAgentRunning } from './condition.js';
+import {
+  adviseOnBrokenBalancers,
+  describeRelease,
+  isAgentRunning,
+  listAbandonedDrains,
+  releaseAbandonedDrains,
+} from '../serving/index.js';
+import type { DeploymentContext } from './context.js';
+import { finishHistory } from './finish-history.js';
 import { writeHistory, type History } from './history.js';
-import type { DeploymentContext } from './instance.js';
 import { leaseService } from './lease.js';
 import { describeLeftContainers } from './left-state.js';
 import type { ScheduleRequest } from './planner.js';
 import type { Step } from './replacements.js';
-import { buildSchedule, type Schedule } from './schedule.js';
+import { buildSchedule, type LastRollout, type Schedule } from './schedule.js';
 import { findServiceContainers } from './scope.js';
 
 interface RolloutRequest extends ScheduleRequest {
   readonly pull: PullPolicy;
+  /** Called with the state of the last rollout, which explains an undo that changes nothing. */
+  readonly onLastRollout: (state: LastRollout) => void;
 }
 
 export interface RolloutResult {
@@ -50,28 +58,37 @@ export async function planRollout(
     suggestions: [cmd`docker image ls`],
   };
   const imagePreview = image === undefined ? undefined : await previewImage(engine, image, imageRequest);
-  const planned = await scheduleWithoutLease(request, imagePreview?.id, context);
-  const report = (schedule: Schedule): RolloutResult => {
+  const planned = await scheduleWithoutLease(request, imagePreview?.id, { ...context, isPreview: true });
+  const abandoned = await listAbandonedDrains([service], context);
+  const report = (schedule: Schedule, released: readonly string[]): RolloutResult => {
     for (const warning of schedule.warnings) observer.warn(warning);
+    request.onLastRollout(schedule.lastRollout);
     const steps = stepsOf(schedule);
-    const changed = steps.some(({ isWait }) => isWait !== true);
-    return { service, image: schedule.image, changed, plan: steps.map(({ text }) => text) };
+    const changed = released.length > 0 || steps.some(({ isWait }) => isWait !== true);
+    const plan = [...released.map(describeRelease), ...steps.map(({ text }) => text)];
+    return { service, image: schedule.image, changed, plan };
   };
   return {
-    steps: [...(imagePreview?.steps ?? []), ...stepsOf(planned).map(({ text }) => text)],
-    preview: () => report(planned),
+    steps: [
+      ...abandoned.map(describeRelease),
+      ...(imagePreview?.steps ?? []),
+      ...stepsOf(planned).map(({ text }) => text),
+    ],
+    preview: () => report(planned, abandoned),
     async apply() {
       const clients = await leaseService(service, 'rollout', context);
       const leased: DeploymentContext = { ...context, ...clients, drainedIds: new Set() };
+      const released = await runUnderLease(leased.engine, () => releaseAbandonedDrains([service], leased));
       const chosenImage = image === undefined ? undefined : await chooseImage(engine, imageRequest);
       // Plan again: the pull, or the rollout that held the lease, may have changed which containers are up to date.
       const current = await runUnderLease(leased.engine, () => buildSchedule(request, chosenImage?.id, leased));
-      const result = report(current);
+      const result = report(current, released);
       await runUnderLease(
         leased.engine,
         () => runSchedule(request, current, leased),
         () => describeLeftContainers(service, leased),
       );
+      current.replacements.volumes.rejectIfIncomplete();
       return { ...result, changed: result.changed || current.replacements.hasReplaced };
     },
   };
@@ -99,15 +116,7 @@ async function runSchedule(
   if (history) await saveHistory(history);
   await runSteps(changes, { signal, later: [], findRemedies: () => suggestOtherFiles(service, context) });
   await replacements.verify();
-  if (!history) return;
-  // A second undo must not add or remove containers again.
-  const finished = {
-    ...history,
-    ...(undo && { added: [], removed: [] }),
-    sequence: history.sequence + 1,
-    isFinished: true,
-  };
-  await saveHistory(finished);
+  if (history) await saveHistory(finishHistory(history, undo));
 }
 
 /** Suggests what to do if the replacement of a broken container fails too. */
@@ -127,10 +136,15 @@ async function suggestOtherFiles(service: string, context: DeploymentContext): P
   if (!(await isAgentRunning(context))) return [];
   const { own } = await findServiceContainers(service, context);
   const paths = await Promise.all(own.map((container) => listInheritedPaths(context, container)));
-  return [...new Set(paths.flat())].map(
-    (path) =>
-      advice`New containers get the delivered file ${path}. If it is the cause, correct it, and run "zkd config sync" with ${cmd`--service ${service} --path ${path}`}, which also updates replicas that have crashed`,
-  );
+  const stored = await readStoredDeliveries(context.engine, service, own);
+  return [...new Set(paths.flat())].map((path) => {
+    const delivery = stored.get(path);
+    const flags = ['--service', service, '--path', path];
+    // The short form would repeat the stored template, which may be the cause.
+    return delivery?.source.kind === 'keys' && delivery.after.kind !== 'command'
+      ? advice`New containers get the delivered file ${path}. If it is the cause, correct the keys, and deliver it again, also to replicas that have crashed: ${cmd`zkd config sync ${flags}`}`
+      : advice`New containers get the delivered file ${path}. If it is the cause, correct it, and repeat its "zkd config sync" with ${cmd`${flags}`}, which also updates replicas that have crashed`;
+  });
 }
 
 interface StepOptions {
@@ -148,7 +162,7 @@ async function runSteps(steps: readonly Step[], { signal, later, findRemedies }:
     await run().catch(async (error: unknown) => {
       if (!(error instanceof ZkdError) || signal.aborted) throw error;
       const { code, message, suggestions, details } = error;
-      const remedies = hasCode(error, 'timeout')
+      const remedies = isNotReady(error)
         ? await findRemedies().catch(ignoreError('The remedies only add to the error', { fallback: [] }))
         : [];
       throw new ZkdError(

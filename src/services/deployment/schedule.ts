@@ -1,16 +1,18 @@
 /** Compares the existing containers of a service with the desired ones, and returns the steps of a rollout. */
 import type { ContainerDetails } from '../../engine/index.js';
 import { describeReservedChanges, readMarks, type Marks } from '../registry/index.js';
-import { isOutOfOrder, readCondition, type Condition } from './condition.js';
+import { isOutOfOrder, readCondition, type Condition } from '../serving/index.js';
+import type { DeploymentContext } from './context.js';
 import { desiredAfterUndo, desiredAfterUpdate, isSameRevision, nameOf, readRevision } from './desired.js';
 import { hasOutdatedAccess, withCurrentAccess, withEnsembleAccess } from './ensemble-access.js';
 import { readHistory, startHistory, type History, type Revision } from './history.js';
-import type { DeploymentContext } from './instance.js';
 import { Planner, type Replica, type ScheduleRequest, type Slot } from './planner.js';
 import { finalName } from './replace.js';
 import type { Replacements, Step } from './replacements.js';
 import { findServiceContainers } from './scope.js';
 import { describeMissingUndo, findRemovedImages } from './images.js';
+
+export type LastRollout = 'finished' | 'unfinished' | 'undone';
 
 export interface Schedule {
   /** The steps for containers that keep their image and settings. They come first, and an undo does not revert them. */
@@ -24,6 +26,7 @@ export interface Schedule {
   readonly image: string;
   /** The history to write before the first change; undefined if there is nothing to record. */
   readonly history: History | undefined;
+  readonly lastRollout: LastRollout;
 }
 
 /**
@@ -91,6 +94,26 @@ function isCatchingUp(desired: readonly Revision[], slots: ReadonlyMap<string, S
   return states.includes('updated') && states.includes('skipped') && !states.includes('other');
 }
 
+/** Returns the history whose undo would change the image or the settings of a container, if there is one. */
+function findSettingsToUndo(last: History | undefined, slots: ReadonlyMap<string, Slot>): History | undefined {
+  const history = last?.earlier ?? last;
+  const hasChanged = (revision: Revision): boolean => slots.has(nameOf(revision)) && !isPresent(revision, slots);
+  return history?.isUndone !== true && history?.previous.some(hasChanged) ? history : undefined;
+}
+
+function withAccessInHistory(history: History, context: DeploymentContext): History {
+  return {
+    ...history,
+    previous: history.previous.map((revision) => withCurrentAccess(revision, context)),
+    earlier: history.earlier && withAccessInHistory(history.earlier, context),
+  };
+}
+
+function describeLastRollout(last: History | undefined): LastRollout {
+  if (last?.isUndone === true) return 'undone';
+  return last?.isFinished === false ? 'unfinished' : 'finished';
+}
+
 /** Builds the schedule of a rollout. `imageId` is the id of the request's image, or undefined before it is pulled. */
 export async function buildSchedule(
   request: ScheduleRequest,
@@ -104,10 +127,7 @@ export async function buildSchedule(
   const marks = await readMarks(session, (await engine.identify()).id);
   const [slots, stored] = await Promise.all([readSlots(own, marks, context), readHistory(engine, own)]);
   // An undo restores the user's settings, but not the addresses that the ensemble had then.
-  const last = stored && {
-    ...stored,
-    previous: stored.previous.map((revision) => withCurrentAccess(revision, context)),
-  };
+  const last = stored && withAccessInHistory(stored, context);
   const rank = ({ condition }: Slot): number => TEMPLATE_ORDER.indexOf(condition.kind);
   const present = [...slots.values()].sort((a, b) => rank(a) - rank(b)).map(({ revision }) => revision);
   const { revisions, removed } = undo
@@ -124,7 +144,7 @@ export async function buildSchedule(
   for (const name of removed.toReversed()) planner.remove(name, revisions.map(nameOf));
 
   const { steps, warnings, replacements } = planner;
-  replacements.warnAboutLeftVolumes();
+  replacements.volumes.warnAboutLeft();
   const selected = new Set([...revisions.map(nameOf), ...removed]);
   if (undo) {
     const unselected = [...slots.keys()].filter((name) => !selected.has(name));
@@ -134,9 +154,12 @@ export async function buildSchedule(
   warnings.push(...new Set(selectedRevisions.flatMap(({ spec }) => describeReservedChanges(spec, request.changes))));
   const keepsReplicas = added.length === 0 && removed.length === 0;
   const continuesLast = last && (undo || (keepsReplicas && isCatchingUp(revisions, slots, last)));
-  const history = continuesLast
+  const started = continuesLast
     ? { ...last, sequence: last.sequence + 1, isFinished: false }
     : startHistory(last, { present: selectedRevisions, added: added.map(nameOf), removed });
+  const keepsSettings = outdated.length === added.length;
+  const earlier = keepsSettings ? findSettingsToUndo(last, slots) : undefined;
+  const history = undo ? started : { ...started, earlier };
   const changes = steps.slice(repairs.length);
   const undone = undo ? [] : (last?.previous ?? []);
   const wouldUndoRepair = undone.some((revision) => isBroken(revision, slots) && !isPresent(revision, slots));
@@ -146,5 +169,6 @@ export async function buildSchedule(
   replacements.canUndo = removedImages.length === 0;
   const hasChanges = changes.length > 0 || last?.isFinished === false;
   const image = (revisions[0] ?? present[0])?.spec.image ?? '';
-  return { repairs, changes, canUndoRepair, warnings, replacements, image, history: hasChanges ? history : undefined };
+  const report = { warnings, image, lastRollout: describeLastRollout(last) };
+  return { ...report, repairs, changes, canUndoRepair, replacements, history: hasChanges ? history : undefined };
 }

@@ -5,45 +5,22 @@ import { ZkdError } from '../../errors.js';
 import {
   CONNECT_VARIABLE,
   DEFAULT_ROOT,
-  describeOtherOwner,
-  findExclusion,
   listRegistrations,
   OWNER_LABEL,
   ownerOf,
   ownershipOf,
-  readNetworkRules,
   RUN_LABEL,
   SERVICE_LABEL,
   viewEngine,
   withNeighbours,
-  type SelectedRegistry,
 } from '../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import type { ZooKeeperSession } from '../../zookeeper/index.js';
-
-export interface Scope extends SelectedRegistry {
-  readonly root: string;
-}
-
-interface ScopeContext extends Scope {
-  readonly engine: Engine;
-  readonly session: ZooKeeperSession;
-}
+import { findOtherOwner, type Scope, type ScopeContext } from '../serving/index.js';
 
 export interface ServiceContainers {
   readonly own: readonly ContainerDetails[];
   /** Why each of the service's other containers is left alone. */
   readonly skipped: readonly string[];
-}
-
-/** Describes the ensemble or root that the container belongs to, if it is known to be outside the scope. */
-function findOtherOwner(container: ContainerDetails, scope: Scope): string | undefined {
-  const owner = describeOtherOwner(container, scope);
-  if (owner !== undefined) return owner;
-  // A label with the default root proves nothing: `containers run` needs the root only for --wait, so users may omit
-  // it.
-  const ownRoot = container.labels[OWNER_LABEL.root] ?? DEFAULT_ROOT;
-  return ownRoot === DEFAULT_ROOT || ownRoot === scope.root ? undefined : `root ${ownRoot}`;
 }
 
 export function wasCreatedFor(container: ContainerDetails, scope: Scope): boolean {
@@ -127,20 +104,5 @@ async function selectRegistered(
   throw new ZkdError('refused', `The containers of service "${service}" may belong to different ensembles`, {
     suggestions: ['Use --connect with one of the addresses that were passed to "containers run"'],
     details: { service, connections },
-  });
-}
-
-/** Rejects with `not-found` for a container of another ZooKeeper or root. */
-export async function rejectOtherOwner(container: ContainerDetails, context: ScopeContext): Promise<void> {
-  const { engine, session, root } = context;
-  const scope = await withNeighbours(context, engine, [container]);
-  const networkRules = scope.neighbours && (await readNetworkRules(session, (await engine.identify()).id, root));
-  const owner = findOtherOwner(container, scope);
-  const exclusion = findExclusion(container, { ...scope, ...networkRules });
-  const cause = owner === undefined ? exclusion?.cause : `it belongs to ${owner}`;
-  if (cause === undefined) return;
-  throw new ZkdError('not-found', `Container "${container.name}" is not in the selected registry: ${cause}`, {
-    suggestions: [cmd`zkd containers ls`],
-    details: { container: container.name },
   });
 }

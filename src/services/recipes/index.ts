@@ -4,6 +4,7 @@ export type { BrokenLock } from './inspect/break-lock.js';
 export type { Contender, ElectionState, LockState, MinimumHold } from './inspect/contender.js';
 export { createCommandWork } from './hold/command-work.js';
 export { startMinimumHold } from './hold/minimum-hold.js';
+export { MINIMUM_HOLD_NODE } from './inspect/minimum-hold-node.js';
 export { keepLock } from './hold/keep-lock.js';
 export {
   contenderName,
@@ -29,3 +30,5 @@ export type { GraphReport, GraphResult } from './inspect/reports.js';
 /** Loads the code that runs a leader's container. This also loads the client for the container engine. */
 export const loadContainerWork = () => import('./hold/container-work.js');
 export { runWithLock } from './hold/run-with-lock.js';
+/** Loads the code that runs a job in a container. */
+export const loadJobs = () => import('./hold/run-job.js');

@@ -6,7 +6,9 @@ export type { AgentLogEntry } from './agent/agent-log.js';
 export { findFilterMismatch, parseFilterTerm, toFilter } from './records/container-filter.js';
 export { describeLostNetwork } from './records/lost-network.js';
 export { classifyContainer, describeContainerState, hasStopped } from './records/container-state.js';
+export { isInstanceOf, listServices } from './records/container-services.js';
 export { awaitRegistered } from './run/await-registered.js';
+export { isNotReady } from './run/not-ready-error.js';
 export { checkAgent, type AgentCheck } from './run/check-agent.js';
 export { deriveServiceName } from './run/default-service.js';
 export { awaitStable, stabilityPeriodMs } from './run/await-stable.js';
@@ -38,6 +40,7 @@ export {
   effectiveHealth,
   HEALTH_POLICIES,
   labelledService,
+  mayBelongToService,
   PAYLOADS,
   SERVICE_LABEL,
   springPayloadWarning,
@@ -93,7 +96,16 @@ export {
   type SettingChanges,
 } from './run/app-settings.js';
 export { describeReservedChanges } from './run/reserved-settings.js';
-export { planContainers, type FailedContainer, type RunPreview, type RunResult } from './run/run-containers.js';
+export { createJobName, findAbandonedJobs, jobContainer, type Job, type JobLock } from './run/job-container.js';
+export {
+  checkNetwork,
+  imageRequest,
+  planContainers,
+  type FailedContainer,
+  type RunContext,
+  type RunPreview,
+  type RunResult,
+} from './run/run-containers.js';
 export {
   checkRun,
   containerNames,
@@ -109,6 +121,7 @@ export {
   agentLeasePath,
   isNextLease,
   type LeaderLease,
+  type LeaseOptions,
 } from './agent/leader-lease.js';
 export { bindToLease, runUnderLease, waitAgainIfDelayed, type Clients } from './agent/leased-engine.js';
 export { nextName, ORDER_LABEL } from './run/stop-first.js';
@@ -123,6 +136,7 @@ export {
   passMark,
   readMarks,
   removeMark,
+  restartedContainerOf,
   restartMark,
   setMark,
 } from './records/marks.js';

@@ -115,6 +115,22 @@ describe('a command whose keys change', () => {
     expect(await result()).toMatchObject({ restarts: 2, code: 7 });
   });
 
+  it.each([
+    ['exits', `trap 'sleep 0.1; echo ended >>"$0"; exit' TERM`, [], 'pg://db\nended\ntwo\n'],
+    ['has to be killed', `trap '' TERM`, ['--grace', '100ms'], 'pg://db\ntwo\n'],
+    ['has only the keys', `trap '' TERM`, ['--grace', '100ms', '--pristine'], 'pg://db\ntwo\n'],
+  ])('is restarted at a terminal only after the program behind it, which %s', async (_, trap, flags, expected) => {
+    const program = join(folder, 'program');
+    const isOldRunning = `ps -o stat= -p "$(cat "$0.pid")" | grep -qv Z`;
+    const secondRun = `echo two >>"$0"; if ${isOldRunning}; then kill -9 "$(cat "$0.pid")"; exit 1; fi; exit 7`;
+    const firstRun = `${trap}; echo $$ >"$0.pid"; echo "$db_url" >>"$0"; ${UNTIL_SIGNALLED}`;
+    await writeFile(program, `if test "$db_url" = two; then ${secondRun}; fi; ${firstRun}`);
+    const running = exec(flags, `sh -c ". ${program}" ${log}; exit $?`, { tty: true });
+    await logs('pg://db\n');
+    put('app/db/url', 'two');
+    expect([(await running).exitCode, await logged()]).toEqual([7, expected]);
+  });
+
   it('is killed if it does not exit in time', async () => {
     const script = `trap '' TERM; echo "$db_url" >>${log}; test "$db_url" = two && exit 3; ${UNTIL_SIGNALLED}`;
     const running = exec(['--grace', '100ms'], script);

@@ -26,15 +26,34 @@ async function deliverAndChange(): Promise<void> {
 }
 
 describe('a container that does not get the file', () => {
-  it('is named if only an earlier delivery links it to the service', async () => {
+  it('is named if it runs, and only an earlier delivery links it to the service', async () => {
     await deliverAndChange();
-    await world.engine.stopContainer('web-3');
     world.znodes.remove('/docker/web/web-3');
     for (const flags of [['--dry-run'], []]) {
       const { exitCode, document, stderr } = await syncJson(...flags);
       expect({ exitCode, document }).toMatchObject({ exitCode: 0, document: { skipped: [{ container: 'web-3' }] } });
       expect(stderr).toContain('web-3 is skipped, because it is not registered');
     }
+    await world.engine.stopContainer('web-3');
+    expect([(await sync(SERVICE)).exitCode, fileOf('web-3')]).toEqual([0, 'COLOR=red\n']);
+  });
+
+  it('causes exit code 9 if it is a paused replica with an old file', async () => {
+    await sync(SERVICE);
+    await world.engine.pauseContainer('web-2');
+    expect(await sync(SERVICE)).toMatchObject({ exitCode: 0 });
+    world.znodes.put('/config/app/color', { data: 'red' });
+    for (const flags of [['--dry-run'], []]) {
+      const { exitCode, stderr } = await sync([...SERVICE, ...flags]);
+      expect([exitCode, stderr]).toEqual([9, expect.stringContaining('docker unpause web-2')]);
+    }
+    expect(['web-1', 'web-2', 'web-3'].map((name) => fileOf(name))).toEqual([
+      'COLOR=red\n',
+      'COLOR=blue\n',
+      'COLOR=red\n',
+    ]);
+    await world.engine.unpauseContainer('web-2');
+    expect([(await sync(SERVICE)).exitCode, fileOf('web-2')]).toEqual([0, 'COLOR=red\n']);
   });
 
   it('is named if no agent has used the registry, and can be included as suggested', async () => {
@@ -110,11 +129,8 @@ describe('a container that ends after its check', () => {
     },
   );
 
-  it.each([
-    ['somebody stops it', () => world.engine.stopContainer('web-1')],
-    ['its program has finished', () => world.engine.exit('web-1', 0)],
-  ])('causes only a warning if %s', async (_, action) => {
-    const { exitCode, stderr } = await syncWhile(action);
+  it('causes only a warning if somebody stops it', async () => {
+    const { exitCode, stderr } = await syncWhile(() => world.engine.stopContainer('web-1'));
     expect([exitCode, stderr]).toEqual([0, expect.stringContaining('web-1 has received the file, but it is not')]);
   });
 
@@ -135,16 +151,21 @@ it('a crash just before the turn of a container is not blamed on the file', asyn
   expect(await sync([...SERVICE, '--exec', 'reload'])).toMatchObject({ exitCode: 0 });
 });
 
-it('a program may reload its file by exiting, if it has a restart policy and gets no notification', async () => {
+it.each([
+  [0, 0, 'COLOR=red\n'],
+  [3, 9, 'COLOR=blue\n'],
+])('if a program reloads its file by exiting with %i, the delivery exits with %i', async (code, exitCode, file) => {
   const { engine } = world;
-  for (const name of ['web-1', 'web-2', 'web-3']) await engine.setRestartPolicy(name, 'unless-stopped');
+  const names = ['web-1', 'web-2', 'web-3'];
+  await deliverAndChange();
+  for (const name of names) await engine.setRestartPolicy(name, 'unless-stopped');
   const writeFiles = engine.writeFiles.bind(engine);
   engine.writeFiles = async (id, files) => {
     await writeFiles(id, files);
-    await sleep(10);
-    engine.exit(id, 3);
+    if (files.some(({ content }) => String(content) === 'COLOR=red\n'))
+      void sleep(300).then(() => engine.exit(id, code));
   };
-  expect([(await sync(SERVICE)).exitCode, fileOf('web-3')]).toEqual([0, 'COLOR=blue\n']);
+  expect([(await sync(SERVICE)).exitCode, ...names.map((name) => fileOf(name))]).toEqual([exitCode, file, file, file]);
 });
 
 it('a container that is paused during its check is skipped', async () => {
@@ -159,7 +180,7 @@ it('a program that crashes as soon as its file is written stops the delivery', a
   const writeFiles = engine.writeFiles.bind(engine);
   engine.writeFiles = async (id, files) => {
     await writeFiles(id, files);
-    if (files.some(({ path, content }) => path === PATH && String(content).includes('red'))) engine.exit(id, 1);
+    if (files.some(({ content }) => String(content) === 'COLOR=red\n')) engine.exit(id, 1);
   };
   expect(await sync([...SERVICE, '--signal', 'HUP'])).toMatchObject({ exitCode: 9 });
   for (const name of ['web-1', 'web-2', 'web-3'])
@@ -196,5 +217,51 @@ describe('the message after a failure', () => {
     };
     const { stderr } = await sync([...SERVICE, '--exec', 'reload']);
     expect(stderr).toContain('the old file was restored, but the rollback failed');
+  });
+});
+
+it('a named job may finish after it has received its file, and is not started again', async () => {
+  const { engine } = world;
+  const writeFiles = engine.writeFiles.bind(engine);
+  engine.writeFiles = async (id, files) => {
+    await writeFiles(id, files);
+    if (engine.container(id).state === 'running')
+      void sleep(engine.container(id).name === 'web-1' ? 300 : 1500).then(() => engine.exit(id, 0));
+  };
+  const { exitCode, stderr } = await sync([
+    'app',
+    ...['web-1', 'web-2', 'web-3'].flatMap((name) => ['--target', `${name}:${PATH}`]),
+  ]);
+  expect([exitCode, engine.container('web-1').state, engine.container('web-2').state], stderr).toEqual([
+    0,
+    'exited',
+    'exited',
+  ]);
+});
+
+it('a named container that has worked with an old file must not finish', async () => {
+  const { engine } = world;
+  await deliverAndChange();
+  const writeFiles = engine.writeFiles.bind(engine);
+  engine.writeFiles = async (id, files) => {
+    await writeFiles(id, files);
+    if (files.some(({ content }) => String(content) === 'COLOR=red\n')) void sleep(300).then(() => engine.exit(id, 0));
+  };
+  const { exitCode } = await sync(['app', '--target', `web-1:${PATH}`, '--target', `web-2:${PATH}`]);
+  expect([exitCode, fileOf('web-1'), fileOf('web-2')]).toEqual([9, 'COLOR=blue\n', 'COLOR=blue\n']);
+});
+
+describe('several files', () => {
+  it('are not delivered if the container of a later one does not exist', async () => {
+    const { exitCode } = await sync(['app', '--target', `web-1:${PATH}`, '--target', 'typo:/app.json']);
+    expect([exitCode, fileOf('web-1')]).toEqual([3, undefined]);
+  });
+
+  it('all reach the other replicas if one is paused', async () => {
+    for (const path of [PATH, '/app.json']) await sync(['app', '--service', 'web', '--path', path]);
+    await world.engine.pauseContainer('web-2');
+    world.znodes.put('/config/app/color', { data: 'red' });
+    expect(await sync(['--service', 'web'])).toMatchObject({ exitCode: 9 });
+    expect([fileOf('web-1'), fileOf('web-1', '/app.json')]).toEqual(['COLOR=red\n', expect.stringContaining('red')]);
   });
 });

@@ -106,13 +106,13 @@ describe('a delivery that restarts the instances of a service', () => {
     expect(await world.engine.findContainer(first)).toMatchObject({ state: 'exited' });
   });
 
-  it.each([
-    ['/app.env', []],
-    ['/other.env', ['one']],
-  ])('ends only its own drain if one for %s is left', async (path, remaining) => {
-    await sync();
-    await leaveDrained(path);
-    expect(await sync()).toMatchObject({ exitCode: 0 });
-    expect(await drained()).toEqual(remaining);
-  });
+  it.each(['/app.env', '/other.env'])(
+    'ends the drain of a killed delivery of %s, even with nothing to do',
+    async (path) => {
+      await sync();
+      await leaveDrained(path);
+      expect(await sync()).toMatchObject({ exitCode: 0 });
+      expect(await drained()).toEqual([]);
+    },
+  );
 });

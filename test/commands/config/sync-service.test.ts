@@ -53,7 +53,7 @@ describe('a delivery that restarts replicas behind a balancer', () => {
   it('takes no replica out of the balancer if no agent would put it back', async () => {
     await agent.stop('SIGTERM');
     const result = await zkd(`${SYNC} --restart --health-timeout 3s`);
-    expect(result.exitCode).toBe(9);
+    expect(result.exitCode).toBe(12);
     expect(suggestionsOf(result)).toContain('zkd containers agent --explicit --detach --cluster zk');
     expect(await servedColors()).toEqual(['', '']);
   });
@@ -70,7 +70,8 @@ it('a delivery finds the replicas in a restored registry that no agent has used 
 it('a replica that has missed a delivery gets its file from a stopped one, also after a restore', async () => {
   await succeed(`${SYNC} --restart`);
   await world.engine.pauseContainer('shop-1');
-  await succeed('config set shop/color red', `${SYNC} --restart`);
+  await succeed('config set shop/color red');
+  expect(await zkd(`${SYNC} --restart`)).toMatchObject({ exitCode: 9 });
   await world.engine.stopContainer('shop-2');
   await succeed('cluster restore empty', 'containers rollout shop --env VERSION=v1');
   expect(await servedColors()).toEqual(['red', 'red']);

@@ -1,10 +1,12 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { acquireServiceLease, restartMark } from '../../../src/services/registry/index.js';
+import { APP_LABEL } from '../../../src/cluster/index.js';
+import { acquireServiceLease, readMarks, restartMark } from '../../../src/services/registry/index.js';
 import { setMark } from '../../../src/services/registry/records/marks.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 import { signalsFromNow } from '../../support/signals.js';
+import { startAgent } from '../../support/worlds/registry-agent.js';
 import { createReplicaWorld, type ReplicaWorld } from '../../support/worlds/replica-world.js';
 
 useFakeHostPorts();
@@ -82,11 +84,11 @@ describe('containers restart with an agent', () => {
   it.each([
     ['at once', 100, ['web-1'], []],
     ['during the restart of the next one', 1500, ['web-1', 'web-2'], ['web-1', 'web-2']],
-  ])('stops with 7 if a replica crashes %s', async (_, delayMs, expectedStarts, restarted) => {
+  ])('stops with 10 if a replica crashes %s', async (_, delayMs, expectedStarts, restarted) => {
     await world.engine.setRestartPolicy('web-1', 'no');
     afterStart = crashAfter(delayMs, 'web-1');
     const { exitCode, document } = await restart();
-    expect({ exitCode, starts }).toEqual({ exitCode: 7, starts: expectedStarts });
+    expect({ exitCode, starts }).toEqual({ exitCode: 10, starts: expectedStarts });
     expect(document).toMatchObject({ error: { details: { restarted, remaining: ALL.slice(expectedStarts.length) } } });
     expect(await world.listUsable()).toEqual(['web-2', 'web-3']);
   });
@@ -104,12 +106,64 @@ describe('containers restart with an agent', () => {
     await world.succeed('containers:wait web --min-instances 3');
   });
 
-  it('first finishes the replica that a killed run has left drained', async () => {
-    const mark = restartMark(world.engine.container('web-3').id, []);
-    await setMark(await openFakeSession(world.znodes), world.engine.identity.id, mark, 'persistent');
+  it.each([[[]], [['/app.env']]])(
+    'first releases the replica that a killed command for %j has drained',
+    async (paths) => {
+      const mark = restartMark(world.engine.container('web-3').id, paths);
+      await setMark(await openFakeSession(world.znodes), world.engine.identity.id, mark, 'persistent');
+      expect(await restart('web-1')).toMatchObject({ exitCode: 0 });
+      expect(await world.listUsable()).toEqual(ALL);
+    },
+  );
+
+  it('lets a rollout without changes release such a replica, but not one that the user has drained', async () => {
+    const session = await openFakeSession(world.znodes);
+    await world.succeed('containers:drain web-2');
+    for (const name of ['web-2', 'web-3'])
+      await setMark(session, world.engine.identity.id, restartMark(world.engine.container(name).id, []), 'persistent');
+    const { stdout } = await world.succeed('containers:rollout web --json');
+    expect(JSON.parse(stdout)).toMatchObject({ changed: true });
+    expect(await world.listUsable()).toEqual(['web-1', 'web-3']);
+    expect([...(await readMarks(session, world.engine.identity.id))]).toEqual([expect.stringMatching(/^drained-/)]);
+  });
+
+  it.each([
+    ['a stop that took too long', false, ['web-1', 'web-3']],
+    ['a lack of memory', true, ['web-2', 'web-1', 'web-3']],
+  ])('takes exit code 137 for %s', async (_, oom, expected) => {
+    await world.engine.setRestartPolicy('web-2', 'no');
+    world.engine.exit('web-2', 137, { oom });
     await restart();
-    expect(starts).toEqual(['web-3', 'web-1', 'web-2']);
-    expect(await world.listUsable()).toEqual(ALL);
+    expect(starts).toEqual(expected);
+  });
+
+  it('does not start a crashed container beside its replacement', async () => {
+    await exit('web-1', 1);
+    await world.start('web-1.next', { 'zkd.service': 'web', 'zkd.port': '80', [APP_LABEL.replaces]: 'web-1' });
+    starts = [];
+    expect(await restart()).toMatchObject({ exitCode: 0, document: { skipped: [{ container: 'web-1' }] } });
+    expect(starts).toEqual(['web-1.next', 'web-2', 'web-3']);
+  });
+
+  describe('after a killed rollout has drained two of three replicas', () => {
+    beforeEach(async () => {
+      const session = await openFakeSession(world.znodes);
+      for (const name of ['web-1', 'web-2'])
+        await setMark(session, world.engine.identity.id, `replaced-${world.engine.container(name).id}`, 'persistent');
+      await expect.poll(world.listUsable).toEqual(['web-3']);
+      await world.succeed('config:set app/color blue');
+    });
+
+    it.each(['containers:restart web', 'config:sync app --service web --path /app.env --restart'])(
+      '%s refuses to drain the third, and works after the suggested rollout',
+      async (line) => {
+        const { exitCode, stderr } = await world.run(line);
+        expect({ exitCode, starts }).toEqual({ exitCode: 12, starts: [] });
+        expect(stderr).toContain('zkd containers rollout web');
+        await world.succeed('containers:rollout web');
+        await world.succeed(line);
+      },
+    );
   });
 
   it('ends the drain of a killed run for a replica that has been stopped since', async () => {
@@ -145,6 +199,35 @@ describe('containers restart', () => {
     expect({ exitCode, starts }).toEqual({ exitCode: 0, starts: ALL });
     expect(stderr).toContain('No agent is running');
   });
+
+  it('waits for an agent behind a balancer, and then refuses', async () => {
+    await world.succeed('lb:up web');
+    const { exitCode, stderr } = await restart('web --timeout 3s');
+    expect({ exitCode, starts }).toEqual({ exitCode: 12, starts: [] });
+    expect(stderr).toContain('zkd containers agent --explicit --detach');
+    const restarting = restart();
+    setTimeout(() => startAgent(world, { cluster: 'zk' }), 5000);
+    expect(await restarting).toMatchObject({ exitCode: 0 });
+    expect(await world.listUsable()).toEqual(ALL);
+  });
+
+  it.each(['containers:restart web', 'containers:rollout web', 'config:sync app --service web --path /app.env'])(
+    '%s stops waiting for its turn if ZooKeeper stays unavailable',
+    async (line) => {
+      await world.succeed('config:set app/color blue');
+      const lease = { engineId: world.engine.identity.id, service: 'web', work: 'rollout' } as const;
+      await acquireServiceLease(
+        await openFakeSession(world.znodes),
+        lease,
+        new AbortController().signal,
+        () => undefined,
+      );
+      const { exitCode, stderr } = await world.run(`${line} --timeout 5s`, {
+        onSession: (session) => void setTimeout(() => world.znodes.disconnect(session), 20_000),
+      });
+      expect([exitCode, stderr]).toEqual([6, expect.stringContaining('has stopped waiting for the other command')]);
+    },
+  );
 
   it("takes docker's -t for the time to stop", async () => {
     await world.succeed('containers:restart -t 2 web-1');

@@ -38,9 +38,16 @@ beforeEach(async () => {
 });
 
 describe('a delivered file', () => {
+  /** A delivery waits for a new health check of each replica. */
+  async function sync(...argv: string[]): Promise<void> {
+    const checks = setInterval(() => {
+      for (const name of ['web-1', 'web-2']) world.engine.setHealth(name, 'healthy');
+    }, 500);
+    await succeed('config:sync', ...argv).finally(() => clearInterval(checks));
+  }
   async function deliver(color: string, path = '/app.env'): Promise<void> {
     await succeed('config:set', 'web/color', color);
-    await succeed('config:sync', 'web', '--service', 'web', '--path', path);
+    await sync('web', '--service', 'web', '--path', path);
   }
   const read = (name: string): string | undefined => world.container(name).files.get('/app.env')?.content?.toString();
 
@@ -62,6 +69,25 @@ describe('a delivered file', () => {
     await succeed('containers:rollout', ...ROLLOUT);
     await succeed('containers:rollout', 'web', '--replicas', '3');
     expect(['web-1', 'web-3'].map(read)).toEqual([expect.stringContaining('blue'), expect.stringContaining('blue')]);
+  });
+
+  it('can be delivered again to new containers with the command that a failed rollout suggests', async () => {
+    await succeed('config:set', 'web/color', 'blue');
+    await sync('web', '--service', 'web', '--path', '/app.env', '--format', 'properties');
+    await succeed('containers:rollout', ...ROLLOUT);
+    world.engine.onStart = async ({ id }) => world.engine.setHealth(id, 'unhealthy');
+    const { stderr } = await zkd('containers:rollout', 'web', '--env', 'MODE=broken', '--timeout', '2s');
+    const [, flags = ''] = /zkd config sync (.*)/.exec(stderr) ?? [];
+    await succeed('config:set', 'web/color', 'red');
+    await sync(...flags.split(' '));
+    expect(read('web-1')).toBe('color=red\n');
+  });
+
+  it('stays readable for a replacement with another user', async () => {
+    await succeed('config:set', 'web/color', 'blue');
+    await sync('web', '--service', 'web', '--path', '/app.env', '--mode', '0600');
+    await succeed('containers:rollout', ...ROLLOUT, '--user', '1000');
+    expect(world.container('web-1').files.get('/app.env')).toMatchObject({ mode: 0o600, uid: 1000 });
   });
 
   it('is replaced by the newer one that a stopped replica has missed', async () => {

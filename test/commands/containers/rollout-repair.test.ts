@@ -102,7 +102,7 @@ describe('an unhealthy replica with --health ignore', () => {
       world.engine.setHealth(id, 'unhealthy');
       setTimeout(() => world.engine.exit(id, 1), 700);
     };
-    expect(await rollout('--env A=new')).toMatchObject({ exitCode: 7 });
+    expect(await rollout('--env A=new')).toMatchObject({ exitCode: 10 });
     await expectServing('old');
   });
 
@@ -141,7 +141,7 @@ describe('a broken replica', () => {
     onStart = (container) => valueOf(container) === 'new' && world.engine.exit(container.id, 1);
     world.engine.exit('web-1', 1);
     const { exitCode, document } = await rollout('--replicas 3');
-    expect([exitCode, JSON.stringify(document)]).toEqual([7, expect.stringContaining('rollout web --undo')]);
+    expect([exitCode, JSON.stringify(document)]).toEqual([10, expect.stringContaining('rollout web --undo')]);
     await rollout('--undo');
     await expectServing('old', 'old');
   });

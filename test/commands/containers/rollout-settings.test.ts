@@ -69,6 +69,43 @@ describe('a rollout of settings', () => {
     expect((await world.run('rollout', ['web'])).stdout).not.toContain('--undo');
   });
 
+  it('explains why the undo of a rollout that has failed at once changes nothing', async () => {
+    await run('--env A=1 web:1');
+    await rollout('--env A=2');
+    isBroken = ({ spec }) => spec.env?.['A'] === '3';
+    await rollout('--env A=3');
+    const { stdout } = await world.run('rollout', ['web', '--undo']);
+    expect(stdout).toContain('nothing to do; the last rollout failed before it changed anything');
+    expect(await states()).toEqual(['web-1 2 running']);
+  });
+
+  it.each([
+    [['3'], ['web-1', 'web-2', 'web-3']],
+    [['1'], ['web-1']],
+    [
+      ['1', '4', '3'],
+      ['web-1', 'web-2', 'web-3'],
+    ],
+  ])('is undone after --replicas %j, and the number of replicas stays', async (counts, names) => {
+    await run('--env A=1 web:1');
+    await rollout('--image web:2 --env A=2 --replicas 2');
+    for (const count of counts) await rollout(`--replicas ${count}`);
+    await rollout('--undo');
+    expect(await states()).toEqual(names.map((name) => `${name} 1 running`));
+    await expectUnchanged(`--env A=1 --replicas ${names.length} web:1`);
+  });
+
+  it('is not undone by the undo of a failed --replicas, but by the next one', async () => {
+    await run('--env A=1 web:1');
+    await rollout('--env A=2');
+    isBroken = ({ name }) => name === 'web-3';
+    await rollout('--replicas 3');
+    await rollout('--undo');
+    expect(await states()).toEqual(['web-1 2 running']);
+    await rollout('--undo');
+    expect(await states()).toEqual(['web-1 1 running']);
+  });
+
   it('keeps the other settings, and reads no variable of containers run', async () => {
     await run(`${FULL} web:1`);
     const { env, labels, ...before } = world.engine.container('web-1').spec;
@@ -187,7 +224,7 @@ describe('an undo', () => {
     await run('--replicas 2 --env A=first web:1');
     await rollout('--env A=second');
     isBroken = ({ spec }) => spec.name === 'web-2.next';
-    for (const value of ['third', 'fourth']) expect(await rollout(`--env A=${value}`)).toMatchObject({ exitCode: 7 });
+    for (const value of ['third', 'fourth']) expect(await rollout(`--env A=${value}`)).toMatchObject({ exitCode: 10 });
     expect(await states()).toEqual(['web-1 fourth running', 'web-2 second running']);
     expect((await rollout('--undo')).document['plan']).toEqual(['replace web-1']);
     expect(await states()).toEqual(['web-1 second running', 'web-2 second running']);

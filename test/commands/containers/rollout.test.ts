@@ -112,7 +112,7 @@ describe('a stop-first replacement', () => {
   ])('starts the old container again if the new one %s', async (_, fail) => {
     await serve(...VOLUME);
     onStartOf('web-1.next', fail);
-    expect(await rollout()).toMatchObject({ exitCode: 7 });
+    expect(await rollout()).toMatchObject({ exitCode: 10 });
     await expectOldOneServing();
   });
 
@@ -129,7 +129,7 @@ describe('a stop-first replacement', () => {
 
   it.each([
     ['finishes', () => undefined, 0, 'web-1 web:2 running'],
-    ['reverts', () => world.engine.exit('web-1.next', 1), 7, 'web-1 web:1 running'],
+    ['reverts', () => world.engine.exit('web-1.next', 1), 10, 'web-1 web:1 running'],
   ])('%s when it is repeated after an interruption', async (_, meanwhile, exitCode, state) => {
     await serve(...VOLUME);
     const signal = signalsFromNow();
@@ -154,7 +154,7 @@ describe('a rollout whose earlier replacement has failed', () => {
     await serve('--replicas', '3');
     onStartOf('web-2.next', fail);
     for (const { exitCode, stderr } of [await rollout(), await rollout()]) {
-      expect(exitCode).toBe(7);
+      expect(exitCode).toBe(10);
       expect(stderr).toContain(cause);
       expect(stderr).toContain('zkd containers rollout web --undo');
     }
@@ -175,7 +175,7 @@ describe('a rollout whose earlier replacement has failed', () => {
       world.engine.exit('web-1.next', 1);
       return 0;
     };
-    expect(await rollout()).toMatchObject({ exitCode: 7 });
+    expect(await rollout()).toMatchObject({ exitCode: 10 });
     expect(await states()).toEqual(['web-1 web:1 running']);
   });
 
@@ -183,7 +183,7 @@ describe('a rollout whose earlier replacement has failed', () => {
     await serve();
     const rename = world.engine.renameContainer.bind(world.engine);
     world.engine.renameContainer = (id, name) => rename(id, name).then(() => world.engine.exit(id, 1));
-    expect(await rollout()).toMatchObject({ exitCode: 7, stderr: expect.stringContaining('--undo') as string });
+    expect(await rollout()).toMatchObject({ exitCode: 10, stderr: expect.stringContaining('--undo') as string });
     world.engine.renameContainer = rename;
     await expectUndo(['web-1 web:1 running']);
   });
@@ -199,23 +199,5 @@ describe('a new container', () => {
     await world.engine.connectNetwork('back', id, ['api']);
     expect(await rollout()).toMatchObject({ exitCode: 0 });
     expect((await world.engine.findContainer('web-1'))?.networkAliases).toEqual({ app: ['shop'], back: ['api'] });
-  });
-
-  it('does not get the files of an anonymous volume that --volume replaces, and the rollout warns', async () => {
-    world.engine.addImage('web:1', { volumes: ['/data'] });
-    await serve();
-    const { stderr } = await rollout('--volume', 'web-data:/data');
-    expect(stderr).toContain('do not get the files in /data');
-    expect(stderr).not.toContain('pass --volume');
-  });
-
-  it('does not get an anonymous volume, and the rollout warns about that once', async () => {
-    world.engine.addImage('web:1', { volumes: ['/data', '/var/log'] });
-    await serve('--replicas', '2');
-    const { volumes = {} } = (await world.engine.findContainer('web-2')) ?? {};
-    const { stderr } = await rollout();
-    expect(stderr.match(/anonymous volume/g)).toHaveLength(1);
-    expect(stderr).toContain('--volume web-data:/data --volume web-var-log:/var/log');
-    expect(stderr).toContain(volumes['/data']?.slice(0, 12));
   });
 });

@@ -42,7 +42,7 @@ describe('containers run --wait without a health check', () => {
   it.each([300, 1000, 1900])('fails if one replica crashes after %i ms, and names only that one', async (delayMs) => {
     exitAfter(delayMs, 3);
     const { exitCode, stderr, tookMs } = await run('--replicas', '2');
-    expect(exitCode).toBe(7);
+    expect(exitCode).toBe(10);
     expect(stderr).toContain('web-1: it is not running (exited, exit code 3)\n    | invalid settings');
     expect(stderr).not.toContain('web-2: ');
     expect(tookMs).toBeLessThan(10_000);
@@ -60,7 +60,7 @@ describe('containers run --wait without a health check', () => {
     world.engine.restartDelayMs = pauseMs;
     exitAfter(1500, 3, 5);
     const { exitCode, stderr } = await run('--restart', 'unless-stopped', '--timeout', '5s');
-    expect(exitCode).toBe(7);
+    expect(exitCode).toBe(10);
     expect(stderr).toMatch(/web-1: .*code 3.*\n {4}\| invalid settings/);
   });
 
@@ -82,7 +82,7 @@ describe('containers run --wait without a health check', () => {
 
   it('also applies to a health check that is ignored', async () => {
     exitAfter(1500, 3);
-    expect(await run('--health-cmd', 'true', '--health', 'ignore')).toMatchObject({ exitCode: 7 });
+    expect(await run('--health-cmd', 'true', '--health', 'ignore')).toMatchObject({ exitCode: 10 });
   });
 });
 

@@ -758,7 +758,7 @@ describe('containers run --wait', () => {
       if (name === 'web-3') world.engine.setHealth(name, 'starting');
     };
     const { document, exitCode } = await json(['--replicas', '4', '--wait', '--timeout', '500ms', 'web:1']);
-    expect(exitCode).toBe(7);
+    expect(exitCode).toBe(10);
     expect(document).toMatchObject({
       error: {
         message: expect.stringContaining('were not all registered within 500 ms\n  web-2: it is unhealthy') as string,
@@ -799,7 +799,7 @@ describe('containers run --wait', () => {
     };
     const startedAt = Date.now();
     const { stderr, exitCode } = await run(['--wait', 'web:1']);
-    expect([exitCode, Date.now() - startedAt < 5000]).toEqual([7, true]);
+    expect([exitCode, Date.now() - startedAt < 5000]).toEqual([10, true]);
     expect(stderr).toContain('web-1: it is not running (exited, exit code 3)\n    | cannot find its settings');
   });
 

@@ -13,13 +13,31 @@ const age = expect.any(Number) as number;
 const withWords = (probe: FourLetterProbe) => Object.assign(probe, { roundTrip: world.members.probe.roundTrip });
 
 describe('lock inspect', () => {
-  it('reports a missing znode as a free lock only with --missing-ok', async () => {
-    const strict = await world.run('lock:inspect', ['/locks/gone', '--check']);
-    expect(strict).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('--missing-ok') as string });
-    const lenient = await world.json('lock:inspect', ['/locks/gone', '--check', '--missing-ok']);
-    expect(lenient).toMatchObject({ exitCode: 0, document: { lock: { held: false, holders: [] } } });
-    expect(await world.run('lock:inspect', ['/plain', '--missing-ok'])).toMatchObject({ exitCode: 3 });
-  });
+  it.each([[[]], [['--check']], [['--missing-ok']]])(
+    'reports a missing znode as a free lock with %j',
+    async (flags) => {
+      expect(await world.run('lock:inspect', ['/locks/gone', ...flags])).toMatchObject({
+        exitCode: 0,
+        stdout: expect.stringContaining('/locks/gone  free') as string,
+        stderr: expect.stringContaining('Znode "/locks/gone" does not exist') as string,
+      });
+      const { document } = await world.json('lock:inspect', ['/locks/gone', ...flags]);
+      expect(document).toMatchObject({ lock: { held: false, holders: [] } });
+    },
+  );
+
+  it.each([[[]], [['--missing-ok']]])(
+    'fails with %j for a missing chroot, and for a path that is no lock',
+    async (flags) => {
+      const env = { ZKD_CONNECT: `${world.connect}/none` };
+      expect(await world.run('lock:inspect', ['/locks/gone', ...flags], { env })).toMatchObject({
+        exitCode: 3,
+        stdout: '',
+        stderr: expect.stringContaining('zkd znode create /none') as string,
+      });
+      expect(await world.run('lock:inspect', ['/plain', ...flags])).toMatchObject({ exitCode: 3 });
+    },
+  );
 
   it('is complete without the secret keys of a configuration, but not without other znodes', async () => {
     const asOps = { env: { ZKD_AUTH: 'digest:ops:pass' } };
@@ -64,10 +82,6 @@ describe('lock inspect', () => {
     const openError = new ZkdError('zookeeper-unavailable', 'No session');
     expect(await world.run('lock:inspect', ['/locks/job'], { queryServer, openError })).toMatchObject({ exitCode: 6 });
     expect(connections).toEqual([]);
-  });
-
-  it('suggests listing the locks if the znode is missing', async () => {
-    expect((await world.run('lock:inspect', ['/locks/gone'])).stderr).toContain('zkd lock ls');
   });
 
   it('warns that a lock may be free on only one of several separate servers', async () => {
@@ -234,24 +248,7 @@ describe('lock inspect', () => {
     );
   });
 
-  it('exits with 3 for a missing path, and for a path that is not a lock', async () => {
-    const none = await world.json('lock:inspect', ['/none']);
-    expect([none.exitCode, none.document]).toEqual([
-      3,
-      {
-        error: {
-          code: 'not-found',
-          message: 'Znode "/none" does not exist',
-          exitCode: 3,
-          suggestions: [
-            expect.stringContaining('--missing-ok'),
-            `zkd lock ls --connect ${world.connect}`,
-            `zkd leader ls --connect ${world.connect}`,
-          ],
-          details: { reason: 'no-node', path: '/none' },
-        },
-      },
-    ]);
+  it('exits with 3 for a path that is not a lock', async () => {
     expect(await world.run('lock:inspect', ['/plain'])).toMatchObject({
       exitCode: 3,
       stdout: '',

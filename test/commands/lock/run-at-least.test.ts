@@ -1,7 +1,7 @@
 /** `lock run --at-least`: a job that several hosts start at the same time runs once. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
-import { createLockWorld, type LockWorld } from '../../support/worlds/lock-world.js';
+import { createLockWorld, enqueue, type LockWorld } from '../../support/worlds/lock-world.js';
 
 useFakeHostPorts();
 
@@ -38,7 +38,9 @@ describe('a lock with a minimum hold', () => {
     const started = world.watchdog.waitForMessage('started');
     const running = run('--at-least', '1m', '--', 'sleep', '60');
     await started;
-    world.znodes.expire({ id: world.znodes.requests.at(-1)?.sessionId ?? '' });
+    expect((await world.json('lock:inspect', [PATH])).document).toMatchObject({ lock: { holders: [{}], waiters: [] } });
+    const holder = world.znodes.requests.find(({ method }) => method === 'watchNode');
+    world.znodes.expire({ id: holder?.sessionId ?? '' });
     expect([await running, await run('--', 'true')]).toEqual([8, 7]);
   });
 
@@ -58,7 +60,7 @@ describe('a lock with a minimum hold', () => {
   });
 
   it('is not removed if a newer zkd wrote it', async () => {
-    world.znodes.put(NODE, { data: '{"zkd":{"atLeastMs":1,"version":2}}' });
+    world.znodes.put(NODE, { data: '{"zkd":{"atLeastMs":1,"version":3}}' });
     expect(await run('--', 'true')).toBe(12);
     expect(world.znodes.tree.stat(PATH)).toMatchObject({ numChildren: 1 });
   });
@@ -92,6 +94,28 @@ describe('a minimum hold', () => {
     advanceClock(61_000);
     expect((await world.json('lock:inspect', [PATH, '--check'])).exitCode).toBe(0);
     expect((await world.json('lock:ls', [])).document).toEqual({ locks: [] });
+  });
+
+  it('makes the first zkd client in the queue a waiter, which "break" leaves alone', async () => {
+    const data = '{"zkd":{"host":"vm","pid":7,"version":1}}';
+    const first = await enqueue(await world.client('worker-1'), PATH, 'lock-', data);
+    const second = await enqueue(await world.client('worker-2'), PATH, 'lock-', data);
+    const waiters = [
+      { node: first, position: 1, waitsFor: [NODE] },
+      { node: second, position: 2, waitsFor: [first] },
+    ];
+    expect((await world.json('lock:inspect', [PATH])).document).toMatchObject({ lock: { holders: [], waiters } });
+    expect((await world.run('lock:inspect', [PATH])).stdout).toContain('waits for the minimum hold');
+    expect((await world.run('lock:graph', [])).stdout).toContain(`waits for the minimum hold at ${PATH}`);
+    expect((await world.run('lock:run', [PATH, '-n', '--', 'true'])).stderr).toContain('held by --at-least');
+    expect((await world.run('lock:wait', [PATH, '--timeout', '50ms'])).stderr).toContain('because of --at-least');
+    await world.run('lock:break', [PATH, '--force']);
+    expect((await world.json('lock:inspect', [PATH])).document).toMatchObject({ lock: { holders: [{ node: first }] } });
+  });
+
+  it('does not hide a holder that ignores it', async () => {
+    const node = await enqueue(await world.client('curator'), PATH, 'lock-', '10.0.0.1');
+    expect((await world.json('lock:inspect', [PATH])).document).toMatchObject({ lock: { holders: [{ node }] } });
   });
 
   it('is removed by "break" only with --force', async () => {

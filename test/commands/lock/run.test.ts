@@ -140,24 +140,6 @@ describe('lock run', () => {
     const warning = `Warning: If "${PATH}" is lost, zkd may not be able to stop what "${ssh}" starts on the other machine: run zkd there, or use "ssh -tt"\n`;
     expect(await run(['--', ssh, 'db1', './migrate'])).toMatchObject({ exitCode: 0, stderr: warning });
   });
-
-  it(
-    'warns about processes that the command leaves running, even outside its process group',
-    { tags: ['linux'] },
-    async () => {
-      const ended = await run([
-        '--',
-        'sh',
-        '-c',
-        `setsid sleep 60 >/dev/null 2>&1 </dev/null & echo $! >${join(folder, 'pid')}; sleep 0.3`,
-      ]);
-      process.kill(Number(await readFile(join(folder, 'pid'), 'utf8')), 'SIGKILL');
-      expect(ended).toMatchObject({
-        exitCode: 0,
-        stderr: 'Warning: The command has exited, but processes that it started are still running without the lock\n',
-      });
-    },
-  );
 });
 
 describe('a lock that is held', () => {
@@ -222,12 +204,13 @@ ${ownCodeLine(7)}`;
     });
   });
 
-  it('is still waited for with --timeout, and the message points to --wait', async () => {
+  it('is still waited for with ZKD_TIMEOUT', async () => {
     const holder = await hold();
     const onOutput: RunOptions['onOutput'] = ({ stderr }) => {
-      if (stderr.includes('use --wait') && holder.state === 'connected') world.znodes.expire(holder);
+      if (stderr.startsWith('Waiting for'))
+        setTimeout(() => holder.state === 'connected' && world.znodes.expire(holder), 200);
     };
-    expect(await run(['--timeout', '5s', '--', 'true'], { onOutput })).toMatchObject({ exitCode: 0 });
+    expect(await run(['--', 'true'], { onOutput, env: { ZKD_TIMEOUT: '100ms' } })).toMatchObject({ exitCode: 0 });
   });
 
   it('is acquired when the session of the holder expires', async () => {
@@ -291,8 +274,22 @@ ${ownCodeLine(7)}`;
     expect((await lease('3')).stderr).toBe('');
     expect(await lease('4')).toMatchObject({
       exitCode: 0,
-      stderr: 'Warning: Another holder of "/sem" uses --permits 3, not 4: up to 4 can hold it at once\n',
+      stderr: expect.stringContaining('uses --permits 3: that lower number applies') as string,
     });
+  });
+
+  it.each([
+    ['a holder', '/sem/leases', 'lease-', '--no-wait'],
+    ['an earlier waiter', '/sem/locks', 'lock-', '--no-wait'],
+    ['an earlier waiter', '/sem/locks', 'lock-', '--wait=20ms'],
+  ])('admits no more holders than %s in %s allows (%s, %s)', async (_, path, marker, flag) => {
+    world.znodes.putAll(['/sem/leases', '/sem/locks']);
+    await enqueue(await world.client('worker-1'), '/sem/leases', 'lease-', '{"zkd":{"permits":3}}');
+    const strict = await enqueue(await world.client('worker-2'), path, marker, '{"zkd":{"permits":1}}');
+    const lease = async () => (await world.run('lock:run', ['/sem', '--permits', '3', flag, '--', 'true'])).exitCode;
+    expect(await lease()).toBe(7);
+    world.znodes.remove(strict);
+    expect(await lease()).toBe(0);
   });
 });
 

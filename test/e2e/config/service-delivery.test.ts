@@ -121,7 +121,8 @@ it('every container of the service is updated or named, whatever its state', asy
   });
   const containers = [running, created, late].map(delivered);
   const skipped = [{ container: paused, cause: 'it is paused' }];
-  expect(result).toMatchObject({ exitCode: 0, document: { containers, skipped }, stderr: containing(paused) });
+  const document = { error: { details: { containers, skipped } } };
+  expect(result).toMatchObject({ exitCode: 9, document, stderr: containing(paused) });
   for (const name of [running, created, late]) expect(await app.colorOf(name)).toBe('blue');
 });
 

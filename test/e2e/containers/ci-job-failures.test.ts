@@ -72,7 +72,7 @@ describe("the log of the CI guide's job", () => {
       `${findStep('containers run').replace(image, IMAGE)} --env-from app.env -- sh -c ${crash}`,
     );
     expect(crashing.log).toContain('login failed');
-    expect(crashing.exitCode).toBe(7);
+    expect(crashing.exitCode).toBe(10);
     expect(crashing.log).not.toContain('hidden-');
     await pass('containers rm');
     await pass('containers run');

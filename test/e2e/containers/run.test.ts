@@ -358,7 +358,7 @@ describe('containers run --wait', () => {
       cases.map(async ({ suffix, args, messageParts }) => {
         const waiting = command(service, '--name', `${service}-${suffix}`, '--wait', '--timeout', '4s', ...args);
         expectHumanFailure(await zkd(waiting, only), {
-          exitCode: 7,
+          exitCode: suffix === 'none' ? 7 : 10,
           messageParts: [`${service}-${suffix}: `, ...messageParts],
         });
       }),
@@ -378,6 +378,7 @@ describe('the examples in the help', () => {
     const line = text
       .replace('nginx:1.28', image)
       .replace('python:3.13 -- python -m http.server', `${IMAGE} -- sleep 600`)
+      .replace('worker:2 ./migrate', `${IMAGE} echo shop`)
       .replaceAll('shop', name)
       .replace('8080:80', '80');
     const running = typing.type(line);
@@ -408,7 +409,7 @@ describe('containers run --wait with an agent', () => {
       only,
     );
     await removeContainers(service);
-    expect(exitCode).toBe(7);
+    expect(exitCode).toBe(10);
     expect(stderr).toMatch(/code 3.*\| invalid settings/s);
   });
 

@@ -232,3 +232,23 @@ describe.concurrent('without /proc', () => {
     expect(terminal.screen()).toContain('processes that it started may still be running (ps exited with code 1)');
   });
 });
+
+describe.concurrent('a background process keeps the lock until zkd gets a signal', () => {
+  it.each([
+    ['which stops it in the group of the command', 'own', (command: string) => `${command} </dev/null`, false],
+    ['which stops it in a group that zkd leads', 'led', (command: string) => `set -m; ${command}`, false],
+    ['which leaves it alone in the group of a script', 'shared', (command: string) => command, true],
+  ])('%s', async (_, name, wrap, survives) => {
+    const path = `/background-${name}`;
+    const script = '/bin/sleep 600 & echo "worker is $!."; echo "zkd is $PPID."; exit 3';
+    const terminal = startInTerminal(['lock', 'run', path, '--', '/bin/sh', '-c', script], {}, wrap);
+    const worker = await terminal.readPid('worker');
+    const pid = await terminal.readPid('zkd');
+    await waitFor(() => terminal.screen().includes('The command has exited'));
+    expect((await zkd(['lock', 'inspect', path, '--check', '--connect', connect])).exitCode).toBe(10);
+    process.kill(pid, 'SIGTERM');
+    expect(await terminal.exitCode()).toBe(3);
+    expect(isAlive(worker)).toBe(survives);
+    expect(terminal.screen().includes('still running without the lock')).toBe(survives);
+  });
+});

@@ -55,6 +55,7 @@ export function createDeliveryHelpers(services: ReturnType<typeof useBalancedSer
         onWait: () => undefined,
         onStart: () => undefined,
         allowsMissing: false,
+        outageTimeoutMs: 10_000,
       },
     );
     const { outcomes } = await delivery.apply();

@@ -21,6 +21,10 @@ export interface Intent {
   readonly replicas: readonly Replica[];
   /** The replicas before the last rollout. */
   readonly previous: readonly Replica[] | undefined;
+  /** Whether an undo has returned to `previous`. */
+  readonly isUndone?: boolean;
+  /** During a scaling: the value of `previous` before it, if an undo would have changed a version. */
+  readonly earlier?: readonly Replica[];
   /** The value in the last delivered file, or '' before the first delivery. */
   readonly color: string;
   /** The current access, which a replica gets at the next rollout. */
@@ -45,7 +49,15 @@ export const withState = (intent: Intent, { number }: Replica, state: Replica['s
 });
 
 /** Returns the intent once a rollout has started, but has not changed a replica yet. */
-export const started = (intent: Intent): Intent => ({ ...intent, previous: intent.replicas });
+export const started = (intent: Intent): Intent => ({ ...intent, previous: intent.replicas, isUndone: false });
+
+/** Works like {@link started}, for a rollout that changes only the number of replicas. */
+export function startedScaling(intent: Intent): Intent {
+  const hasChanged = ({ number, version }: Replica): boolean =>
+    intent.replicas.some((replica) => replica.number === number && replica.version !== version);
+  const hasVersionToUndo = intent.isUndone !== true && intent.previous?.some(hasChanged) === true;
+  return { ...started(intent), earlier: hasVersionToUndo ? intent.previous : undefined };
+}
 
 /** Returns the intent after any rollout to these replicas. It skips drained replicas, and replaces crashed ones. */
 function withReplicas(intent: Intent, desired: readonly Pick<Replica, 'number' | 'version'>[]): Intent {
@@ -71,7 +83,16 @@ export function rolledOut(intent: Intent, version: string): Intent {
 export function scaled(intent: Intent, count: number): Intent {
   const version = undrained(intent)[0]?.version ?? '';
   const desired = Array.from({ length: count }, (_, index) => intent.replicas[index] ?? { number: index + 1, version });
-  return withReplicas(started(intent), desired);
+  const result = { ...withReplicas(started(intent), desired), earlier: undefined };
+  const { earlier = [] } = intent;
+  const template = earlier.find(({ state }) => state === 'serving') ?? earlier[0];
+  if (!template) return result;
+  const previous = desired.map(({ number }) => earlier.find((old) => old.number === number) ?? { ...template, number });
+  return { ...result, previous };
 }
 
-export const undone = (intent: Intent): Intent => withReplicas(intent, intent.previous ?? intent.replicas);
+export function undone(intent: Intent): Intent {
+  const { earlier, previous } = intent;
+  const result = withReplicas(intent, previous ?? intent.replicas);
+  return { ...result, previous: earlier ?? previous, earlier: undefined, isUndone: earlier === undefined };
+}

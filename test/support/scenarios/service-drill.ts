@@ -24,6 +24,7 @@ import {
   rolledOut,
   scaled,
   started,
+  startedScaling,
   undone,
   withState,
   type Intent,
@@ -287,7 +288,8 @@ class Round implements ServiceRoundResult {
     const mayUndo = step.kill?.next === 'undo' && !removesDrained && !mayRepair;
     return async () => {
       const first = await this.#start([...command, ...flags], step);
-      if (step.action !== 'undo') this.#intent = started(this.#intent);
+      if (step.action === 'scale') this.#intent = startedScaling(this.#intent);
+      else if (step.action !== 'undo') this.#intent = started(this.#intent);
       if (first.exitCode === KILLED && mayUndo) await this.#achieve([...command, '--undo'], undone);
       else await this.#achieve([...command, ...flags], change, first);
     };
@@ -296,7 +298,7 @@ class Round implements ServiceRoundResult {
   async #rollOutBroken(): Promise<void> {
     const { service } = this.environment;
     const result = await this.#execute(['containers', 'rollout', service, '--env', 'VERSION=broken']);
-    expect(result.exitCode, 'the exit code of a rollout whose program exits').toBe(7);
+    expect(result.exitCode, 'the exit code of a rollout whose program exits').toBe(10);
     this.#intent = started(this.#intent);
     await this.#check();
     await this.#follow(result);

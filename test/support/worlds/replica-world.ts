@@ -8,8 +8,8 @@ import { startAgent } from './registry-agent.js';
 
 export type ReplicaWorld = Awaited<ReturnType<typeof createReplicaWorld>>;
 
-/** Fake host ports have to be in use. */
-export async function createReplicaWorld(replicas = 2) {
+/** Fake host ports have to be in use. `flags` go to `containers run`. */
+export async function createReplicaWorld(replicas = 2, flags: readonly string[] = []) {
   const base = createWorld();
   const { engine } = base;
   const znodes = new FakeZooKeeper();
@@ -45,6 +45,6 @@ export async function createReplicaWorld(replicas = 2) {
     await succeed(`containers:wait web --min-instances ${count}`);
   }
 
-  await succeed(`containers:run web:1 --service web --port 80 --replicas ${replicas}`);
+  await succeed([`containers:run web:1 --service web --port 80 --replicas ${replicas}`, ...flags].join(' '));
   return { engine, znodes, haproxy, run, succeed, start, listUsable, keepRegistered };
 }

@@ -241,7 +241,7 @@ describe('the settings in the configuration of HAProxy', () => {
 
 describe('a lock', () => {
   it('is not suggested for breaking if a newer zkd wrote its owner information', async () => {
-    const holder = { node: '/lock/n', session: '0x1', data: '{"zkd":{"version":2}}' } as unknown as QueuedNode;
+    const holder = { node: '/lock/n', session: '0x1', data: '{"zkd":{"version":3}}' } as unknown as QueuedNode;
     const view = { connections: new Map(), isComplete: true } as unknown as SessionsView;
     const evidence = assessHolder(holder, null, view, undefined);
     expect(evidence).toMatchObject({

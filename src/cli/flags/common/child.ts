@@ -4,6 +4,7 @@
  */
 import { custom, string } from '@oclif/core/flags';
 import { parseWholeNumber } from '../../../runtime/text/quantities.js';
+import { findRawValue } from '../../input/raw-value.js';
 import { advanced } from './help-group.js';
 
 /** The highest offset for exit codes. zkd's own highest exit code is 143, and the sum must not exceed 255. */
@@ -28,8 +29,6 @@ export const childFlags = advanced({
  * arguments cannot be parsed.
  */
 export function ownExitBase(argv: readonly string[], env: Readonly<Record<string, string | undefined>>): number {
-  const index = argv.findLastIndex((arg) => /^--own-exit-base(=|$)/.test(arg));
-  const explicit = index === -1 ? undefined : (argv[index]?.split('=')[1] ?? argv[index + 1]);
-  const base = Number(explicit ?? env['ZKD_OWN_EXIT_BASE'] ?? 0);
+  const base = Number(findRawValue(argv, 'own-exit-base') ?? env['ZKD_OWN_EXIT_BASE'] ?? 0);
   return Number.isInteger(base) && base >= 0 && base <= MAX_BASE ? base : 0;
 }

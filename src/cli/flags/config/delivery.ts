@@ -33,8 +33,7 @@ export const deliveryFlags = {
   }),
   service: string({
     helpValue: 'NAME',
-    summary: 'Deliver to all instances of a service on this engine.',
-    dependsOn: ['path'],
+    summary: 'Deliver to all instances of a service on this engine. Alone, repeat its deliveries.',
   }),
   path: custom({
     helpValue: 'PATH',
@@ -49,7 +48,7 @@ export const deliveryFlags = {
   format: option({
     options: KEY_FORMATS,
     env: 'ZKD_CONFIG_FORMAT',
-    summary: 'File format of the keys. [default: dotenv]',
+    summary: 'File format of the keys. [default: as before, or from the extension of the file, or dotenv]',
   })(),
   signal: custom<NodeJS.Signals>({
     helpValue: 'SIGNAL',
@@ -80,7 +79,7 @@ export const deliveryFlags = {
       env: 'ZKD_CONFIG_MODE',
       helpValue: 'MODE',
       parse: async (input) => parseMode(input),
-      summary: 'Permissions of the file, such as 0640. [default: unchanged]',
+      summary: 'Permissions of the file, such as 0640. [default: unchanged, or 0600 for a new file with a secret key]',
     })(),
     owner: custom<{ readonly uid: number; readonly gid: number }>({
       env: 'ZKD_CONFIG_OWNER',
@@ -107,6 +106,7 @@ export interface DeliveryFlagValues {
 
 export function desiredTargetsOf({ target, service, path }: DeliveryFlagValues): TargetSelector {
   if (service !== undefined && path !== undefined) return { kind: 'service', service, path };
+  if (service !== undefined) throw new ZkdError('usage', '--service requires --path, except to repeat its deliveries');
   const targets = repeatedValues(target);
   if (targets.length > 0) return { kind: 'named', targets };
   throw new ZkdError('usage', 'No target specified: use --target CONTAINER:PATH, or --service NAME with --path PATH');

@@ -1,5 +1,5 @@
 /** Flags for how a rollout replaces each container. */
-import { option } from '@oclif/core/flags';
+import { boolean, option } from '@oclif/core/flags';
 import { durationFlag } from '../common/duration.js';
 
 export const replaceFlags = {
@@ -8,6 +8,10 @@ export const replaceFlags = {
     summary:
       'Whether a new container starts before the old one stops. [default: stop-first for the only writer of a volume, otherwise start-first]',
   })(),
+  'renew-anon-volumes': boolean({
+    default: false,
+    summary: 'Give the new containers new anonymous volumes, even if the old ones have data.',
+  }),
   'stop-timeout': durationFlag({
     summary: "Time to wait for a container to stop before it is killed. [default: the engine's, usually 10s]",
   }),

@@ -2,34 +2,42 @@
 import { constants } from 'node:os';
 import { boolean, custom, option } from '@oclif/core/flags';
 import { ZkdError } from '../../../errors.js';
-import { parseDurationMs, parseWholeNumber } from '../../../runtime/text/quantities.js';
+import { parseWholeNumber } from '../../../runtime/text/quantities.js';
 import type { ContenderKind, LockRequest } from '../../../services/recipes/index.js';
-import { sessionTimeoutFlag } from '../target/session.js';
+import { DEFAULT_TIMEOUT, sessionTimeoutFlag } from '../target/session.js';
 import { durationFlag } from '../common/duration.js';
 import { advanced } from '../common/help-group.js';
+import { lockTimeoutFlag, parseLockWaitMs, parseWaitMs } from './lock-timeout.js';
 
-/** Parses `--wait`, which unlike other durations may be 0. */
-const parseWait = (input: string): number =>
-  /^0+(ms|s|m|h)?$/.test(input) ? 0 : parseDurationMs(input, 'Time to wait');
+export const HOLDER_SESSION_TIMEOUT = '30s';
 
-export const holdFlags = (waitVariable: string) => ({
+export const holdFlags = (waitVariable: string, parseWait = parseWaitMs) => ({
   'no-wait': boolean({ env: 'ZKD_NO_WAIT', summary: 'Exit with 7 instead of waiting.' }),
   wait: custom<number>({
     env: waitVariable,
     helpValue: 'DURATION',
-    parse: async (input) => parseWait(input),
+    parse: async (input) => parseWait(input, 'Time to wait'),
     summary: 'Maximum time to wait. [default: no limit]',
     exclusive: ['no-wait'],
   })(),
-  ...advanced(sessionTimeoutFlag({ default: '30s' })),
+  ...advanced(sessionTimeoutFlag({ default: HOLDER_SESSION_TIMEOUT })),
 });
+
+/** The flags of {@link holdFlags} for a lock, which follow flock. */
+export const lockWaitFlags = {
+  ...holdFlags('ZKD_LOCK_WAIT', parseLockWaitMs),
+  ...lockTimeoutFlag({
+    summary: `Time to wait for ZooKeeper, and without --wait also for the lock. [default: ${DEFAULT_TIMEOUT}, for ZooKeeper only]`,
+    default: DEFAULT_TIMEOUT,
+  }),
+};
 
 export const lockFlags = {
   permits: custom<number>({
     env: 'ZKD_PERMITS',
     helpValue: 'N',
     parse: async (input) => parseWholeNumber(input, 'Number of permits', 1, 100_000),
-    summary: 'Allow N holders at a time. All must use the same N.',
+    summary: 'Allow N holders at a time. If clients disagree, the lowest N applies.',
   })(),
   mode: option({
     options: ['read', 'write'] as const,

@@ -11,6 +11,8 @@ import { otherSideViaFlags, viaFlags } from './via.js';
 
 const GROUP = 'ZOOKEEPER';
 
+export const DEFAULT_TIMEOUT = '10s';
+
 /** Defines `--session-timeout`, whose value is in milliseconds. The default differs by command. */
 export function sessionTimeoutFlag(options: { readonly default: string }) {
   return {
@@ -40,7 +42,7 @@ export const sessionFlags = {
   timeout: durationFlag({
     env: 'ZKD_TIMEOUT',
     summary: 'Time to wait for the connection and for each response.',
-    default: '10s',
+    default: DEFAULT_TIMEOUT,
     label: 'Timeout',
     helpGroup: GROUP,
   }),

@@ -124,7 +124,8 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
   alias('--format', (command) => printsWithout('format')(command) && !hasFlag('output')(command), '--json', onlyJson),
 
   // kubectl, etcdctl and consul
-  alias('-o --output', printsWithout('output'), '--json', onlyJson),
+  alias('-o', (command) => printsWithout('output')(command) && !hasFlag('close')(command), '--json', onlyJson),
+  alias('--output', printsWithout('output'), '--json', onlyJson),
   alias('-o --output', isCommand('config render'), '--out', (value) => (/[./]/.test(value) ? [value] : undefined)),
   alias('-f --file', isCommand('config apply', 'config diff'), '', anyValue),
   alias('-w', isCommand('config render', 'config sync', 'lb sync'), '--watch'),
@@ -134,7 +135,8 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
 
   // flock
   alias('-n --nb --nonblock', hasFlag('no-wait'), '--no-wait'),
-  alias('-w', hasFlag('no-wait'), '--wait', durationIn('s')),
+  alias('-w', isCommand('lock run', 'lock hold'), '--wait', anyValue),
+  alias('-w', isCommand('leader run'), '--wait', durationIn('s')),
   alias('--ttl', hasFlag('no-wait'), '--session-timeout', durationIn('s')),
   alias('-c', isCommand('lock run'), '--command', anyValue),
   alias('-s --shared', isCommand('lock run', 'lock hold'), '--mode read'),
@@ -191,11 +193,6 @@ export const FLAG_HINTS: readonly FlagHint[] = [
   instead('--rm', createsEnsemble, 'use --ephemeral, or run an ensemble for one command: zkd cluster run -- COMMAND'),
 
   // Other commands of docker
-  unsupported(
-    '--rm',
-    isCommand('containers run'),
-    'this command starts a service. For a single client, use "docker run" on the network zkd-NAME',
-  ),
   instead('-f', forcesAsInDocker, 'use --force'),
   instead('-v', hasFlag('volumes'), 'use --volumes, which removes the data'),
   instead('-o --output', isCommand('znode export'), 'pass the file as the last argument'),

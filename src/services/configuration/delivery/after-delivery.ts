@@ -21,6 +21,9 @@ export type AfterDelivery =
 export const notificationIdOf = (after: AfterDelivery): string | null =>
   after.kind === 'nothing' ? null : versionOf(Buffer.from(JSON.stringify(after)));
 
+export const signalOf = (after: AfterDelivery): string | undefined =>
+  after.kind === 'signal' ? after.signal : undefined;
+
 export interface NotifyOptions {
   readonly timeoutMs: number;
   /** Whether to keep a command's output out of errors, because it may contain secrets of the file. */

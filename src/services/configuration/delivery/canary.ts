@@ -1,28 +1,23 @@
 /** Decides what a container can show about a new file. A canary is a container that tries the file for the others. */
-import { restartHistoryOf, type ContainerDetails, type Engine } from '../../../engine/index.js';
+import type { ContainerDetails, Engine } from '../../../engine/index.js';
 import { hasCode, hasReason, messageOf } from '../../../errors.js';
-import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
-import { classifyContainer, effectiveHealth } from '../../registry/index.js';
+import { classifyReplica, type ReplicaState } from '../../serving/index.js';
 import { backupPathOf, readWithBackup } from './backup.js';
 import { versionOf } from './delivery-source.js';
 import type { ContainerDelivery, FileFailure } from './container-delivery.js';
 import type { Rejection } from './rejections.js';
 import { isStranded } from './stranded.js';
 
-/** A `broken` container is unhealthy, in a crash loop, or stranded. */
-type Condition = 'healthy' | 'starting' | 'broken' | 'stopped';
+type Condition = ReplicaState['kind'];
 
-export function conditionOf(container: ContainerDetails | undefined): Condition {
-  const state = classifyContainer(container);
-  if (!container) return 'stopped';
-  if (state.kind === 'not-running') return state.state === 'restarting' ? 'broken' : 'stopped';
-  // A health check that has passed outweighs earlier crashes.
-  if (effectiveHealth(container) === 'healthy') return 'healthy';
-  const isCrashing = isInCrashLoop(restartHistoryOf(container), CRASH_LOOP_RULES.giveUp);
-  if (state.kind === 'unhealthy' || isCrashing) return 'broken';
-  return state.kind === 'ready' ? 'healthy' : 'starting';
-}
+export const conditionOf = (container: ContainerDetails | undefined): Condition =>
+  classifyReplica(container, { crashLoop: 'giveUp' }).kind;
+
+/** Whether a container is unhealthy, in a crash loop, or stranded. Its failure then says nothing about a new file. */
+export const isBroken = (condition: Condition): boolean => condition === 'unhealthy' || condition === 'crashing';
+export const isDown = (condition: Condition): boolean => condition === 'crashed' || condition === 'stopped';
+export const isWorking = (condition: Condition): boolean => condition === 'ready' || condition === 'starting';
 
 export interface Examination {
   readonly condition: Condition;
@@ -31,8 +26,8 @@ export interface Examination {
   /** Whether an interrupted delivery has left a file that it had not verified yet. */
   readonly isUnfinished: boolean;
   readonly isStranded?: boolean;
-  /** The container, if it was healthy. Only then does a later crash say something about the file. */
-  readonly healthy?: ContainerDetails;
+  /** The container, if it is working. Only then does a later failure say something about the file. */
+  readonly working?: ContainerDetails;
 }
 
 export async function examine(
@@ -42,10 +37,10 @@ export async function examine(
 ): Promise<Examination> {
   const container = await engine.findContainer(name);
   if (container && (await isStranded(engine, container, paths, lastRejection)))
-    return { condition: 'broken', hasContent: false, isUnfinished: true, isStranded: true };
+    return { condition: 'crashing', hasContent: false, isUnfinished: true, isStranded: true };
   const condition = conditionOf(container);
   const hasContent = container !== undefined && hasApplied(container.id);
-  if (!container || hasContent || condition === 'stopped') return { condition, hasContent, isUnfinished: false };
+  if (!container || hasContent || isDown(condition)) return { condition, hasContent, isUnfinished: false };
   const results = await Promise.all(paths.map((path) => isUnverified(engine, container.id, path))).catch(
     ignoreError('The delivery reports why the file cannot be read', { fallback: [] }),
   );
@@ -53,7 +48,7 @@ export async function examine(
     condition,
     hasContent,
     isUnfinished: results.some(Boolean),
-    ...(condition === 'healthy' && { healthy: container }),
+    ...(isWorking(condition) && { working: container }),
   };
 }
 
@@ -73,7 +68,7 @@ export function rejectionOf(
   const condition = conditionOf(container);
   const hadFile = found.some(({ unproven }) => unproven.includes(version));
   if (hasReason(error, 'no-agent')) return undefined;
-  if (condition === 'broken' && !hadFile) return undefined;
+  if (isBroken(condition) && !hadFile) return undefined;
   // A program that has just started may not accept commands yet.
   if (kind === 'notification' && (isOutOfService || condition === 'starting')) return undefined;
   // Without an earlier file, a slow start would otherwise leave the service without any.

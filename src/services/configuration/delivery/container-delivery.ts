@@ -3,8 +3,9 @@ import type { ContainerDetails, FileEntry } from '../../../engine/index.js';
 import type { HealthTimeout } from '../../registry/index.js';
 import type { AfterDelivery } from './after-delivery.js';
 import type { ContainerFile, FileWithBackup } from './backup.js';
+import type { DeliveredPaths } from './delivered-paths.js';
 import type { Rejection } from './rejections.js';
-import type { RestartDrain } from './restart-drain.js';
+import type { ServingContext } from '../../serving/index.js';
 
 export interface ContainerDelivery extends HealthTimeout {
   /** The container's name. If the container is replaced, the new container is found by the same name. */
@@ -37,14 +38,14 @@ export interface ContainerDelivery extends HealthTimeout {
   readonly isUnverified?: boolean;
   /** Called if the container has failed with the new file, before the rollback. */
   readonly onFailure?: (failure: FileFailure) => void;
-  /** Runs work that restarts the container, and lets other commands know that the restart is not a crash. */
-  readonly announceRestart?: <T>(containerId: string, work: () => Promise<T>) => Promise<T>;
+  /** Whether the container was failing before, and gets no notification. It then cannot show that the file works. */
+  readonly isUnchecked?: boolean;
+  /** What a restart needs to drain an instance of a service, and to let other commands know that it is no crash. */
+  readonly serving?: ServingContext;
   /** Whether to keep the content out of errors. */
   readonly isSecret: boolean;
   /** Whether the container with this id has already received this content, according to the records. */
   readonly hasApplied: (containerId: string) => boolean;
-  /** Returns the drain for the container with this id, if it is an instance of a service. */
-  readonly drainOf?: (containerId: string) => RestartDrain | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -57,8 +58,8 @@ export interface FileFailure {
 }
 
 /**
- * The mode and owner that the user has specified. Missing values are taken from the existing file. A new file gets the
- * mode 0644 and belongs to the user that the container runs as, or to root if that user is specified by name.
+ * The mode and owner that the user has specified. Missing values are taken from the existing file, or else from
+ * `chooseNewOwnership`.
  */
 export type OwnershipOverrides = { readonly [Part in keyof Ownership]?: Ownership[Part] };
 export type Ownership = Pick<FileEntry, 'mode' | 'uid' | 'gid'>;
@@ -68,6 +69,17 @@ export interface ContainerOutcome {
   /** False if the container already had these files and its program had been notified. */
   readonly isChanged: boolean;
   readonly warning: string | undefined;
+  /** The container's state when it passed its check, if it had one. */
+  readonly checked?: ContainerDetails;
+  /** Present if a running container has received the files. */
+  readonly earlier?: EarlierFiles;
+}
+
+/** What a container had before its turn. */
+export interface EarlierFiles {
+  readonly found: readonly FileWithBackup[];
+  /** Its list of delivered files, if zkd keeps one for it. */
+  readonly listed?: DeliveredPaths;
 }
 
 export interface FileComparison {

@@ -1,6 +1,7 @@
 /** The part of a delivery that concerns one container: its records, its progress and its outcome. */
 import type { Engine, EngineIdentity } from '../../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../../errors.js';
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import type { DeclaredOwner } from '../../../servers/sessions/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { notificationIdOf } from './after-delivery.js';
@@ -9,20 +10,18 @@ import { readRecord, recordPath, writeRecord, type TargetRecord } from './delive
 import type { DeliveryTarget } from './delivery-targets.js';
 import type { ContainerDelivery, ContainerOutcome } from './container-delivery.js';
 import { addClause, describeFileState, describeLeftFiles } from './left-state.js';
-import type { RestartDrain, RestartDrainRequest } from './restart-drain.js';
+import type { ServingContext } from '../../serving/index.js';
 import type { MaxUnavailable, UpdateTarget } from './rolling.js';
 import type { Rejection } from './rejections.js';
 import type { Skip } from './skips.js';
-import { announceRestart, runUnderLease } from '../../registry/index.js';
+import { runUnderLease, type RegistryIdentity } from '../../registry/index.js';
 
 /** Delivery settings that do not depend on the content. */
 export interface DeliveryRules extends Pick<ContainerDelivery, 'owner' | 'after' | 'timeoutMs' | 'isDefaultTimeout'> {
   readonly maxUnavailable: MaxUnavailable;
   readonly by: DeclaredOwner | null;
-  /**
-   * Creates the object that drains an instance while it restarts. Present if the targets are instances of a service.
-   */
-  readonly createDrain?: (request: RestartDrainRequest) => RestartDrain;
+  /** Returns the ZooKeeper of the latest session. A service's containers that belong to another one are skipped. */
+  readonly identify?: () => Promise<RegistryIdentity>;
 }
 
 export interface DeliveryRequest extends DeliveryRules {
@@ -51,7 +50,8 @@ export interface DeliveryRequest extends DeliveryRules {
    */
   readonly hasNewTarget?: () => boolean;
   readonly signal: AbortSignal;
-  /** Called for each container when it is done. */
+  readonly onWarning: (warning: Suggestion) => void;
+  /** Called for each container when it is done, and again if it is rolled back. */
   readonly onContainer?: (outcome: DeliveryOutcome) => void;
   /** Called instead of `onContainer` for a container that was in progress when the signal aborted. */
   readonly onInterrupted?: (outcome: DeliveryOutcome) => void;
@@ -64,9 +64,9 @@ export interface DeliveryOutcome {
   readonly paths: readonly string[];
   /**
    * `unchanged`: the container already had these files. `waiting`: not attempted, because another container failed
-   * first.
+   * first. `rolled-back`: it has its old files again, because another container has failed with the new ones.
    */
-  readonly outcome: 'delivered' | 'unchanged' | 'failed' | 'waiting';
+  readonly outcome: 'delivered' | 'unchanged' | 'failed' | 'waiting' | 'rolled-back';
   readonly error: ZkdError | null;
   /** A warning for the user. */
   readonly warning: string | null;
@@ -169,35 +169,18 @@ export function toContainerDelivery(
 }
 
 export async function deliverToContainer(
-  session: ZooKeeperSession,
-  engine: Engine,
+  serving: ServingContext,
   request: DeliveryRequest,
   update: ContainerUpdate,
   write: (delivery: ContainerDelivery) => Promise<ContainerOutcome>,
 ): Promise<DeliveryOutcome> {
-  const { content, after, by, appliedVersions, roots, timeoutMs, isDefaultTimeout, signal } = request;
+  const { session, engine, drainedIds } = serving;
+  const { content, after, by, appliedVersions } = request;
   const { records } = update;
   // A container may get a second attempt, which must not inherit the error of the first.
   const outcome: DeliveryOutcome = { ...update.outcome, error: null, warning: null };
-  const context = {
-    session,
-    engine,
-    engineId: request.engine.id,
-    root: roots.registry,
-    timeoutMs,
-    isDefaultTimeout,
-    signal,
-  };
-  let drain: RestartDrain | undefined;
-  const delivery: ContainerDelivery = {
-    ...toContainerDelivery(request, update),
-    drainOf(containerId) {
-      drain = request.createDrain?.({ ...context, containerId, paths: outcome.paths });
-      return drain;
-    },
-    announceRestart: (id, work) => announceRestart(session, request.engine.id, id, work),
-  };
-  const describeState = (): Promise<string[]> => describeLeftFiles(engine, delivery, drain?.isActive === true);
+  const delivery: ContainerDelivery = { ...toContainerDelivery(request, update), serving };
+  const describeState = (): Promise<string[]> => describeLeftFiles(engine, delivery, drainedIds);
   const deliverAndRecord = async (): Promise<DeliveryOutcome> => {
     const { containerId, isChanged, warning = null } = await write(delivery);
     appliedVersions?.set(containerId, content.version);

@@ -1,19 +1,29 @@
 /**
  * Rolls a file out to containers, a limited number at a time. Each container must become healthy before the next one is
- * updated, and the delivery stops after a failure. Containers that are starting or crashing are not checked, so they
- * get the file only after another container has been healthy with it. If necessary, one of them tries it as a canary.
+ * updated. After a failure the delivery stops, and a bad file is rolled back in all containers. Containers that are
+ * starting or crashing are not checked, so they get the file only after another container has been healthy with it. If
+ * necessary, one of them tries it as a canary.
  */
 import type { Engine } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import { createRejection, examine, rejectionOf, type Examination } from './canary.js';
 import {
+  findBalancerFailures,
+  releaseAbandonedDrains,
+  UpdatedReplicas,
+  type ServingContext,
+} from '../../serving/index.js';
+import { signalOf } from './after-delivery.js';
+import { mayFinish } from './check-container.js';
+import { createRejection, examine, isBroken, isDown, isWorking, rejectionOf } from './canary.js';
+import {
+  asZkdError,
   deliverToContainer,
+  isServiceInstance,
   toContainerDelivery,
   hasDeparted,
   hasFile,
   readUpdates,
-  type ContainerUpdate,
   type DeliveryOutcome,
   type DeliveryRequest,
 } from './container-update.js';
@@ -21,11 +31,12 @@ import { writeRecord } from './delivery-records.js';
 import type { ContainerDelivery, ContainerOutcome } from './container-delivery.js';
 import { deliverIntoContainer } from './into-container.js';
 import { deliverIntoStoppedContainer } from './into-stopped-container.js';
-import { LateCrashWatch, lateCrashError } from './late-crashes.js';
 import { describeRejection, type Rejection } from './rejections.js';
 import { failedRollbackOf } from './rollback.js';
 import { resolveMaxUnavailable, nextTargets } from './rolling.js';
 import { selectOutcomes } from './select-outcomes.js';
+import { toServingContext } from './serving-context.js';
+import { DeliveryUndo, type Replica } from './undo-delivery.js';
 
 /**
  * Delivers the file and records what each container has received. Resolves when all work has finished, with the
@@ -38,6 +49,9 @@ export async function deliver(
   engine: Engine,
   request: DeliveryRequest,
 ): Promise<DeliveryOutcome[]> {
+  const serving = await toServingContext({ session, engine }, request);
+  const services = [...new Set(request.targets.flatMap(({ service }) => service ?? []))];
+  if (services.length > 0) await releaseAbandonedDrains(services, serving);
   const updates = await readUpdates(session, request);
   // The targets are recorded before the delivery, so that `config status` shows the desired state at once.
   const unsaved = updates.flatMap((update) => update.unsaved);
@@ -48,39 +62,62 @@ export async function deliver(
       return { ...update, ...examination };
     }),
   );
-  await new RollingDelivery(session, engine, request, examined).run();
+  await new RollingDelivery(serving, request, examined).run();
   return selectOutcomes(examined, request);
 }
 
-type Replica = ContainerUpdate & Examination;
-
 class RollingDelivery {
-  readonly #session: ZooKeeperSession;
+  readonly #serving: ServingContext;
   readonly #engine: Engine;
   readonly #request: DeliveryRequest;
   readonly #replicas: readonly Replica[];
   readonly #inService: readonly Replica[];
   readonly #limit: number;
-  readonly #updated: LateCrashWatch<Replica>;
-  /** Whether a container has been healthy with the content, or the delivery checks no health at all. */
+  readonly #updated: UpdatedReplicas;
+  /** The ids of the instances that failed the check of a balancer before the delivery. */
+  #failingIds: ReadonlySet<string> = new Set();
+  /** Whether a container has been healthy with the content, or no container could show that. */
   #isVerified: boolean;
   #isRejected = false;
+  /** Whether a container has crashed or failed a health check with the content. */
+  #isHarmful = false;
   /** Whether this run has given the content to a container in service. */
   #hasProgressed = false;
 
-  constructor(session: ZooKeeperSession, engine: Engine, request: DeliveryRequest, replicas: readonly Replica[]) {
-    this.#session = session;
-    this.#engine = engine;
+  constructor(serving: ServingContext, request: DeliveryRequest, replicas: readonly Replica[]) {
+    this.#serving = serving;
+    this.#engine = serving.engine;
     this.#request = request;
     this.#replicas = replicas;
-    this.#updated = new LateCrashWatch(engine, request.after);
+    this.#updated = new UpdatedReplicas(serving, { allowsReload: true, ownSignal: signalOf(request.after) });
     this.#inService = replicas.filter(({ isStopped, isOutOfService }) => !isStopped && !isOutOfService);
     this.#limit = resolveMaxUnavailable(request.maxUnavailable, this.#inService.length);
-    const isInUse = this.#inService.some(({ hasContent, condition }) => hasContent && condition === 'healthy');
-    this.#isVerified = isInUse || request.isKnownGood === true || request.after.kind === 'nothing';
+    const isInUse = this.#inService.some(({ hasContent, condition }) => hasContent && condition === 'ready');
+    const canVerify = replicas.some((replica) => !this.#isUnchecked(replica));
+    this.#isVerified = isInUse || request.isKnownGood === true || !canVerify;
+  }
+
+  /** Without a notification, a container that is already failing may not read the file for a long time. */
+  #isUnchecked({ condition }: Replica): boolean {
+    return this.#request.after.kind === 'nothing' && !isWorking(condition);
   }
 
   async run(): Promise<void> {
+    this.#failingIds = await this.#findFailingInstances();
+    await this.#updateAll();
+    if (!this.#isHarmful || this.#request.isKnownGood) return;
+    await new DeliveryUndo(this.#request, this.#serving, (replica) => this.#report(replica)).run(this.#replicas);
+  }
+
+  /** An instance that is restarted has to pass these checks in its turn anyway. */
+  async #findFailingInstances(): Promise<Set<string>> {
+    if (this.#request.after.kind === 'restart') return new Set();
+    const instances = this.#replicas.flatMap(({ working, records }) => (isServiceInstance(records) && working) || []);
+    const failures = await findBalancerFailures(instances, this.#serving);
+    return new Set(failures.keys());
+  }
+
+  async #updateAll(): Promise<void> {
     if (!(await this.#tryCanaries(this.#selectFirstCanaries()))) return;
     await this.#updateRunning();
     if (this.#inService.some(({ progress }) => progress !== 'done')) return;
@@ -97,7 +134,7 @@ class RollingDelivery {
    */
   #selectFirstCanaries(): Replica[] {
     const candidates = this.#replicas.filter(({ hasContent }) => !hasContent);
-    const working = candidates.filter(({ condition }) => condition === 'healthy' || condition === 'starting');
+    const working = candidates.filter(({ condition }) => isWorking(condition));
     const unfinished = candidates.filter(({ isUnfinished }) => isUnfinished);
     const rolledBack = working.filter(({ container }) => container === this.#request.lastRejection?.container);
     const hasReserve = this.#inService.length > this.#limit;
@@ -109,9 +146,9 @@ class RollingDelivery {
   #selectLastCanaries(): Replica[] {
     const remaining = this.#replicas.filter((replica) => replica.progress === 'waiting' || hasDeparted(replica));
     // A container that has stopped since it was listed takes its turn too, so that it does not keep waiting.
-    const canTry = ({ condition, isStopped }: Replica): boolean => condition !== 'stopped' || !isStopped;
+    const canTry = ({ condition, isStopped }: Replica): boolean => !isDown(condition) || !isStopped;
     const candidates = remaining.filter((replica) => !replica.hasContent && canTry(replica));
-    return candidates.toSorted((a, b) => Number(a.condition === 'broken') - Number(b.condition === 'broken'));
+    return candidates.toSorted((a, b) => Number(isBroken(a.condition)) - Number(isBroken(b.condition)));
   }
 
   /**
@@ -120,13 +157,13 @@ class RollingDelivery {
    */
   async #tryCanaries(canaries: readonly Replica[]): Promise<boolean> {
     const failed: Replica[] = [];
-    for (const canary of canaries) {
+    for (const canary of canaries.filter((replica) => !this.#isUnchecked(replica))) {
       if (this.#isVerified) break;
       this.#request.signal.throwIfAborted();
       await this.#update(canary, true);
       if (canary.progress !== 'failed') continue;
       failed.push(canary);
-      if (this.#isRejected || canary.condition !== 'broken' || failedRollbackOf(canary.outcome.error)) break;
+      if (this.#isRejected || !isBroken(canary.condition) || failedRollbackOf(canary.outcome.error)) break;
     }
     this.#request.signal.throwIfAborted();
     if (!this.#isVerified) return failed.length === 0;
@@ -136,7 +173,7 @@ class RollingDelivery {
 
   async #updateRunning(): Promise<void> {
     const { signal } = this.#request;
-    const inFlight = new Set<Promise<unknown>>();
+    const inFlight = new Set<Promise<Replica>>();
     const needsNoCheck = ({ progress, isStopped, isOutOfService, hasContent }: Replica): boolean =>
       progress === 'waiting' && isOutOfService && !isStopped && (hasContent || (this.#isVerified && !this.#isRejected));
     for (;;) {
@@ -145,62 +182,101 @@ class RollingDelivery {
       const checked = shouldYield ? [] : nextTargets(this.#inService, this.#limit);
       const next = [...this.#replicas.filter(needsNoCheck), ...checked];
       for (const replica of signal.aborted ? [] : next) {
-        const work: Promise<unknown> = this.#update(replica, false).then(() => inFlight.delete(work));
+        const work: Promise<Replica> = this.#update(replica, false).then(() => {
+          inFlight.delete(work);
+          return replica;
+        });
         inFlight.add(work);
       }
       if (inFlight.size === 0) break;
-      await Promise.race(inFlight);
-      const hasWork = this.#inService.some(({ progress }) => progress === 'waiting' || progress === 'in-flight');
-      await this.#failLateCrashes({ isFinal: !hasWork });
+      const latest = await Promise.race(inFlight);
+      await this.#failSetbacks().catch((error: unknown) => this.#failUnchecked(latest, error));
     }
     signal.throwIfAborted();
   }
 
-  /** Stops the delivery if a container has crashed since its turn. */
-  async #failLateCrashes(options: { readonly isFinal: boolean }): Promise<void> {
+  /** Stops the delivery if a container has failed since its turn. One that somebody has stopped does not count. */
+  async #failSetbacks(): Promise<void> {
     const { content, signal, onRejected } = this.#request;
     if (signal.aborted) return;
-    for (const { key: replica, container, cause } of await this.#updated.takeCrashes(options)) {
+    for (const setback of await this.#updated.findSetbacks()) {
+      const { id, kind } = setback;
+      const replica = this.#replicas.find(({ received }) => received?.containerId === id);
+      if (kind === 'stopped' || !replica?.received?.checked) continue;
+      const cause = `${setback.cause} after it had received the file`;
+      const error = new ZkdError('failure', cause, { details: { reason: 'failed-with-file' } });
+      this.#updated.delete(id);
+      replica.setback = setback;
       replica.progress = 'failed';
-      replica.outcome = { ...replica.outcome, outcome: 'failed', error: lateCrashError(cause), warning: null };
+      replica.outcome = { ...replica.outcome, outcome: 'failed', error, warning: null };
       this.#isRejected = true;
-      await onRejected?.(createRejection(content.version, container, { kind: 'unhealthy', cause }));
-      this.#report(replica);
+      this.#isHarmful = true;
+      await onRejected?.(createRejection(content.version, replica.received.checked, { kind: 'unhealthy', cause }));
     }
+  }
+
+  /** Stops the delivery at the latest container if zkd cannot find out whether the updated ones still work. */
+  #failUnchecked(latest: Replica, error: unknown): void {
+    if (this.#request.signal.aborted || this.#replicas.some(({ progress }) => progress === 'failed')) return;
+    const cause = asZkdError(error);
+    const message = `zkd could not check the updated containers: ${cause.message}`;
+    latest.progress = 'failed';
+    latest.outcome = { ...latest.outcome, outcome: 'failed', error: cause.with({ message }), warning: null };
+    this.#report(latest);
   }
 
   async #update(replica: Replica, isCanary: boolean): Promise<void> {
     const { onRejected } = this.#request;
-    const isChecked = isCanary || !replica.isOutOfService;
+    const isUnchecked = this.#isUnchecked(replica);
+    const isChecked = !isUnchecked && (isCanary || !replica.isOutOfService);
     // A canary that was starting may get requests by now, so it is drained like a container in service.
     const mayServe = isCanary && replica.condition === 'starting' && !replica.isHeld;
     let rejection: Rejection | undefined;
+    let failedId: string | undefined;
     const startedAt = performance.now();
     replica.progress = 'in-flight';
-    replica.outcome = await this.#deliver(replica, (delivery) =>
-      deliverIntoContainer(this.#engine, {
+    replica.outcome = await this.#deliver(replica, async (delivery) => {
+      replica.received = await deliverIntoContainer(this.#engine, {
         ...delivery,
         isCanary,
+        isUnchecked,
         isStranded: replica.isStranded,
         isUnverified: !this.#isVerified,
         isOutOfService: replica.isOutOfService && !mayServe,
         onFailure(failure) {
+          failedId = failure.container.id;
           if (isChecked) rejection = rejectionOf(failure, delivery);
         },
-      }),
-    );
+      });
+      return replica.received;
+    });
     const hasFailed = replica.outcome.outcome === 'failed' && !hasDeparted(replica);
     replica.progress = hasFailed ? 'failed' : 'done';
     if (isChecked && !replica.hasContent && hasFile(replica.outcome)) this.#isVerified = true;
     if (!replica.isOutOfService && replica.outcome.outcome === 'delivered') this.#hasProgressed = true;
-    if (replica.healthy && replica.outcome.outcome === 'delivered' && !this.#request.isKnownGood)
-      this.#updated.add(replica, replica.healthy, startedAt);
+    if (replica.outcome.outcome === 'delivered') this.#watch(replica, startedAt);
     // A process that has lost its lease may have seen the effects of another delivery, or a timeout of its own pause.
     if (hasFailed && rejection && !hasReason(replica.outcome.error, 'lease-lost')) {
       this.#isRejected = true;
+      this.#isHarmful ||= rejection.kind === 'unhealthy';
+      if (!failedRollbackOf(replica.outcome.error)) replica.restoredId = failedId;
       await onRejected?.(rejection);
     }
     this.#report(replica);
+  }
+
+  #watch({ received, working, records }: Replica, since: number): void {
+    if (!received?.checked || !working || this.#request.isKnownGood) return;
+    const isInstance = isServiceInstance(records);
+    this.#updated.add(received.checked, {
+      since,
+      isBalanced: isInstance && !this.#failingIds.has(received.containerId),
+      mayFinish: mayFinish(
+        working,
+        { after: this.#request.after, isServiceInstance: isInstance },
+        received.earlier?.found ?? [],
+      ),
+    });
   }
 
   #report(replica: Replica): void {
@@ -257,7 +333,7 @@ class RollingDelivery {
     replica: Replica,
     write: (delivery: ContainerDelivery) => Promise<ContainerOutcome>,
   ): Promise<DeliveryOutcome> {
-    return deliverToContainer(this.#session, this.#engine, this.#request, replica, write);
+    return deliverToContainer(this.#serving, this.#request, replica, write);
   }
 }
 

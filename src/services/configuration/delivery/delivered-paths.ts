@@ -15,7 +15,7 @@ export interface ServiceDelivery {
 }
 
 /** The last delivery of each path; null if the file was delivered to this container by name. */
-type DeliveredPaths = Map<string, ServiceDelivery | null>;
+export type DeliveredPaths = Map<string, ServiceDelivery | null>;
 
 export async function readDeliveredPaths(engine: Engine, containerId: string): Promise<DeliveredPaths> {
   const file = await engine.findFile(containerId, LIST_PATH);
@@ -30,15 +30,34 @@ function parseDelivery(stored: unknown): ServiceDelivery | null {
   return typeof version === 'string' && typeof at === 'string' ? { version, at } : null;
 }
 
+/** Returns the list as it was before. */
 export async function addDeliveredPaths(
   engine: Engine,
   containerId: string,
   added: readonly string[],
   delivery: ServiceDelivery | null,
+): Promise<DeliveredPaths> {
+  const earlier = await readDeliveredPaths(engine, containerId);
+  if (added.every((path) => earlier.get(path) === delivery)) return earlier;
+  const listed = new Map(earlier);
+  for (const path of added) listed.set(path, delivery);
+  await writeList(engine, containerId, listed);
+  return earlier;
+}
+
+/** Gives these paths the entries that they have in an earlier list. */
+export async function restoreDeliveredPaths(
+  engine: Engine,
+  containerId: string,
+  paths: readonly string[],
+  earlier: DeliveredPaths,
 ): Promise<void> {
   const listed = await readDeliveredPaths(engine, containerId);
-  if (added.every((path) => listed.get(path) === delivery)) return;
-  for (const path of added) listed.set(path, delivery);
+  for (const path of paths) {
+    const entry = earlier.get(path);
+    if (entry === undefined) listed.delete(path);
+    else listed.set(path, entry);
+  }
   await writeList(engine, containerId, listed);
 }
 

@@ -13,6 +13,7 @@ import {
   runUnderLease,
   type Clients,
   type LeaderLease,
+  type LeaseOptions,
 } from '../../registry/index.js';
 import type { DeliveryRequest } from './container-update.js';
 import type { DeliverySpec } from './plan-delivery.js';
@@ -20,7 +21,7 @@ import { rejectionPath } from './rejections.js';
 
 const LEASES_PATH = '/zkd/config/deliveries';
 
-interface LeaseContext extends Pick<DeliveryRequest, 'engine' | 'signal'> {
+interface LeaseContext extends Pick<DeliveryRequest, 'engine' | 'signal'>, Pick<LeaseOptions, 'outageTimeoutMs'> {
   readonly session: ZooKeeperSession;
   /** Called with a sentence about the process that this one has to wait for. */
   readonly onWait: (message: string) => void;
@@ -47,7 +48,7 @@ export class DeliveryLease {
 
   /** Runs `work` once no other process is delivering the file. Containers that were selected by name need no lease. */
   async run<T>(context: LeaseContext, work: (turn: Turn) => Promise<T>): Promise<T> {
-    const { session, engine, signal, onWait, onDelay } = context;
+    const { session, engine, signal, onWait, onDelay, outageTimeoutMs } = context;
     const { selector, roots, timeoutMs } = this.spec;
     const clients = { engine: this.engine, session };
     const isSameSession = session === this.#lastSession;
@@ -63,7 +64,7 @@ export class DeliveryLease {
     this.isUnreleased = true;
     try {
       const announceWait = (holder: string): void => onWait(`Waiting for another delivery of this file: ${holder}`);
-      const lease = await acquireLease(session, base, signal, announceWait);
+      const lease = await acquireLease(session, base, signal, announceWait, { outageTimeoutMs });
       const isConsecutive = this.#lastLease !== undefined && isNextLease(this.#lastLease, lease);
       this.#lastLease = lease;
       const leased = bindToLease(clients, lease, { timeoutMs, signal, onDelay });

@@ -3,7 +3,7 @@
  * more reliable if the containers' engine can be queried.
  */
 import { hasReason, messageOf, ZkdError } from '../../../errors.js';
-import type { EngineView } from '../../registry/index.js';
+import { classifyContainer, describeContainerState, type EngineView } from '../../registry/index.js';
 import { compare } from '../../../runtime/compare.js';
 import type { DeclaredOwner } from '../../../servers/sessions/index.js';
 import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
@@ -22,6 +22,7 @@ import { readWithBackup } from './backup.js';
 import { readSources } from '../templates/sources.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { removeDeliveredPath } from './delivered-paths.js';
+import { forgetStoredDelivery } from './stored-deliveries.js';
 import type { LocalEngine } from '../../registry/replicas/index.js';
 import { compareWithRunningInstances } from './running-instances.js';
 import { ignoreError, logIgnoredError } from '../../../runtime/ignore-error.js';
@@ -49,6 +50,8 @@ export interface TargetStatus {
   readonly inStep: boolean;
   /** Why the target is out of date, if the versions do not show it. */
   readonly problem: string | null;
+  /** Present if the container is on this engine, and is unhealthy or not running. It does not affect `inStep`. */
+  readonly condition?: string;
   /** Present if the desired version has failed in a container, and this target is not using it. */
   readonly rejected?: Pick<Rejection, 'container' | 'cause' | 'at'>;
 }
@@ -100,7 +103,11 @@ export async function readDeliveryStatus(
     desiredBySource.set(key, computing);
     const desired = await computing;
     const containerProblem = await findProblemInContainer(record, desired, localEngine);
-    return addRejection(session, record, statusOf(record, desired, containerProblem));
+    const condition = describeCondition(record, localEngine);
+    return addRejection(session, record, {
+      ...statusOf(record, desired, containerProblem),
+      ...(condition && { condition }),
+    });
   });
   return { targets: await Promise.all(targets), ...unread };
 }
@@ -153,8 +160,10 @@ export async function forgetTargets(
 ): Promise<void> {
   for (const { name } of targets) {
     const container = localEngine?.view.containers.find((local) => name.startsWith(`${local.name}:`));
-    if (localEngine && container)
-      await removeDeliveredPath(localEngine.engine, container.id, name.slice(container.name.length + 1));
+    if (!localEngine || !container) continue;
+    const path = name.slice(container.name.length + 1);
+    await removeDeliveredPath(localEngine.engine, container.id, path);
+    await forgetStoredDelivery(localEngine.engine, container, path);
   }
   const records = targets.flatMap(({ paths }) => paths);
   await Promise.all([...records, ...records.map(rejectionPathOfRecord)].map((path) => deleteRecord(session, path)));
@@ -246,6 +255,12 @@ async function findProblemInContainer(
     logIgnoredError('The file differs from its record even if the backup cannot be read', error);
   }
   return 'the file was modified outside zkd';
+}
+
+function describeCondition({ engine, container }: TargetRecord, local: LocalEngine | undefined): string | undefined {
+  const found = local?.view.engine.id === engine.id && local.view.containers.find(({ name }) => name === container);
+  const state = found ? classifyContainer(found) : undefined;
+  return state?.kind === 'unhealthy' || state?.kind === 'not-running' ? describeContainerState(state) : undefined;
 }
 
 function statusOf(record: TargetRecord, desired: DesiredVersion, containerProblem: string | undefined): TargetStatus {

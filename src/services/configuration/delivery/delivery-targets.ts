@@ -2,7 +2,13 @@
 import { posix } from 'node:path';
 import type { ContainerSummary } from '../../../engine/index.js';
 import { invalidValue, ZkdError } from '../../../errors.js';
-import { labelledService, effectiveHealth, type EngineView, type Registration } from '../../registry/index.js';
+import {
+  labelledService,
+  effectiveHealth,
+  mayBelongToService,
+  type EngineView,
+  type Registration,
+} from '../../registry/index.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { compare } from '../../../runtime/compare.js';
 
@@ -53,7 +59,7 @@ export function parseFilePath(input: string): string {
 }
 
 /**
- * A container with the service's label, whether or not it is registered. `isHeld` means that it will not be registered
+ * A container of the service, whether or not it is registered. `isHeld` means that it will not be registered
  * until it has received the file.
  */
 type Candidate = ContainerSummary & { readonly isHeld?: boolean };
@@ -84,11 +90,11 @@ export function findNamedContainers(named: readonly NamedTarget[], { containers 
 const isNamed = ({ name, id }: ContainerSummary, nameOrId: string): boolean =>
   name === nameOrId || (nameOrId.length >= 12 && id.startsWith(nameOrId));
 
-/** Finds the selected files in containers that have exited, whichever ensemble they belong to. */
+/** Finds the selected files in containers that have exited. For a service, any container may be one of its own. */
 export function findExitedTargets(selector: TargetSelector, { containers }: EngineView): DeliveryTarget[] {
   const exited = containers.filter(({ state }) => state === 'exited');
   if (selector.kind === 'service') {
-    const instances = exited.filter(({ labels }) => labelledService(labels) === selector.service);
+    const instances = exited.filter(({ labels }) => mayBelongToService(labels, selector.service));
     return instances.map((instance) => targetOf(instance, selector.path, selector.service));
   }
   return selector.targets.flatMap(({ container, path }) =>

@@ -1,14 +1,30 @@
 /** Delivers the desired content of a file, and keeps its stored rejection up to date. */
 import type { Engine } from '../../../engine/index.js';
+import { hasReason } from '../../../errors.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { hasFile, type DeliveryOutcome, type DeliveryRequest } from './container-update.js';
 import { deliver } from './deliver.js';
 import { deleteRecord } from './delivery-records.js';
+import type { DeliveryTarget } from './delivery-targets.js';
 import { readRejection, rejectionPath, writeRejection, type Rejection } from './rejections.js';
+import { storeDelivery } from './stored-deliveries.js';
 
 function listPaths({ engine, roots, targets }: DeliveryRequest): string[] {
   return [...new Set(targets.map((target) => rejectionPath({ ...target, engine, registry: roots.registry })))];
+}
+
+/** Stores a complete delivery to a service in its replicas, so that it can be repeated. */
+async function storeSettings(engine: Engine, { targets, roots, source, owner, after }: DeliveryRequest): Promise<void> {
+  const store = async ({ container: name, service, path }: DeliveryTarget): Promise<void> => {
+    if (service === null) return;
+    const container = await engine.findContainer(name);
+    if (container) await storeDelivery(engine, container, { service, path, root: roots.root, source, owner, after });
+  };
+  const ignoreUnwritable = ignoreError('A read-only or removed container stores nothing, and needs the full command', {
+    only: (error) => !hasReason(error, 'unreachable', 'lease-lost'),
+  });
+  await Promise.all(targets.map((target) => store(target).catch(ignoreUnwritable)));
 }
 
 export class GuardedDelivery {
@@ -32,6 +48,7 @@ export class GuardedDelivery {
     const outcomes = await deliver(session, engine, { ...request, lastRejection, onRejected });
     if (lastRejection && outcomes.length > 0 && outcomes.every(hasFile))
       await Promise.all(listPaths(request).map((path) => deleteRecord(session, path)));
+    if (outcomes.every(hasFile)) await storeSettings(engine, request);
     return outcomes;
   }
 

@@ -4,7 +4,8 @@ import type { ContainerSummary, Engine, EngineIdentity, FileEntry } from '../../
 import { ZkdError } from '../../../errors.js';
 import { OWNER_LABEL, SERVICE_LABEL } from '../../registry/index.js';
 import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
-import { isSameFile, readWithBackup } from './backup.js';
+import { temporaryPathOf } from './atomic-write.js';
+import { backupPathOf, isSameFile, readWithBackup } from './backup.js';
 import { addDeliveredPaths, readDeliveredPaths, type ServiceDelivery } from './delivered-paths.js';
 import {
   deleteRecord,
@@ -15,22 +16,33 @@ import {
   writeRecord,
   type TargetRecord,
 } from './delivery-records.js';
+import { findOwnerOfCopy } from './file-ownership.js';
+import { inheritDeliveries, readStoredDeliveries } from './stored-deliveries.js';
 
-type ContainerRef = Pick<ContainerSummary, 'id' | 'name' | 'labels'>;
+type ContainerRef = Pick<ContainerSummary, 'id' | 'name' | 'labels' | 'networks'>;
 
 interface HandOverContext {
   readonly engine: Engine;
   readonly session: ZooKeeperSession;
 }
 
-async function readRecordsOf(
+async function listRecordPathsOf(
   session: ZooKeeperSession,
   { id }: EngineIdentity,
   container: string,
-): Promise<TargetRecord[]> {
+): Promise<string[]> {
   const allNodes = await listRecordNodes(session);
   const nodes = allNodes.filter((node) => node.startsWith(`${container}:`) && node.endsWith(`@${id}`));
-  const records = await Promise.all(nodes.map((node) => readRecord(session, joinPath(TARGETS_PATH, node))));
+  return nodes.map((node) => joinPath(TARGETS_PATH, node));
+}
+
+async function readRecordsOf(
+  session: ZooKeeperSession,
+  identity: EngineIdentity,
+  container: string,
+): Promise<TargetRecord[]> {
+  const paths = await listRecordPathsOf(session, identity, container);
+  const records = await Promise.all(paths.map((path) => readRecord(session, path)));
   return records.filter((record) => record !== undefined);
 }
 
@@ -51,8 +63,15 @@ export async function copyDeliveredFiles(
   to: ContainerRef,
 ): Promise<void> {
   const { engine, session } = context;
-  for (const [path, { containerId, delivery, record }] of await findSources(context, identity, from)) {
-    if (!(await copyFile(engine, containerId, to.id, path))) continue;
+  const sources = await findSources(context, identity, from);
+  if (sources.size === 0) return;
+  const replicas = [from, ...(await findSiblings(engine, from))];
+  const stored = await readStoredDeliveries(engine, from.labels[SERVICE_LABEL.service] ?? '', replicas);
+  // Since it was inspected, the new container has been connected to all networks of the old one.
+  await inheritDeliveries(engine, { ...to, networks: from.networks }, [...stored.values()]);
+  for (const [path, { containerId, delivery, record }] of sources) {
+    const keepsOwner = stored.get(path)?.owner.uid !== undefined;
+    if (!(await copyFile(engine, containerId, to.id, { path, keepsOwner }))) continue;
     await addDeliveredPaths(engine, to.id, [path], delivery);
     if (!record?.applied) continue;
     const applied = { ...record.applied, containerId: to.id };
@@ -64,6 +83,12 @@ export async function copyDeliveredFiles(
 export async function listInheritedPaths(context: HandOverContext, from: ContainerRef): Promise<string[]> {
   const sources = await findSources(context, await context.engine.identify(), from);
   return [...sources.keys()];
+}
+
+/** Lists the paths that deliveries have written to in a container, including their backups and temporary files. */
+export async function listPathsOfDeliveries(context: HandOverContext, container: ContainerRef): Promise<string[]> {
+  const files = await listFiles(context, await context.engine.identify(), container);
+  return [...files.keys()].flatMap((path) => [path, backupPathOf(path), temporaryPathOf(path)]);
 }
 
 /**
@@ -131,14 +156,20 @@ function isNewer({ delivery }: FileSource, source: FileSource | undefined): bool
  * Copies a file with its mode, owner and missing parent folders. Returns false if the file does not exist. If the old
  * container is still trying a new version, the new container gets the version before it, which the records describe.
  */
-async function copyFile(engine: Engine, fromId: string, toId: string, path: string): Promise<boolean> {
+async function copyFile(
+  engine: Engine,
+  fromId: string,
+  toId: string,
+  { path, keepsOwner }: { readonly path: string; readonly keepsOwner: boolean },
+): Promise<boolean> {
   const [source, existing] = await Promise.all([readWithBackup(engine, fromId, path), engine.readEntry(toId, path)]);
   const file = source.backup ?? source.current;
   if (!file) return false;
   // The file may be in a volume that both containers share.
   if (isSameFile(existing, source.current)) return true;
   const folders = await findMissingFolders(engine, fromId, toId, posix.dirname(path));
-  await engine.writeFiles(toId, [...folders, file]);
+  const owner = keepsOwner ? {} : await findOwnerOfCopy(engine, file, fromId, toId);
+  await engine.writeFiles(toId, [...folders, { ...file, ...owner }]);
   return true;
 }
 
@@ -169,8 +200,13 @@ export async function moveDeliveryRecords(
   from: string,
   to: string | null,
 ): Promise<void> {
+  if (to === null) {
+    // Only its creator can read the record of a secret file, but that is not necessary for its removal.
+    for (const path of await listRecordPathsOf(session, identity, from)) await deleteRecord(session, path);
+    return;
+  }
   for (const record of await readRecordsOf(session, identity, from)) {
-    if (to !== null) await writeRecord(session, { ...record, container: to }, { isNew: true });
+    await writeRecord(session, { ...record, container: to }, { isNew: true });
     await deleteRecord(session, recordPath(record));
   }
 }

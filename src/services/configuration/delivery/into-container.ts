@@ -9,8 +9,6 @@ import { hasReason, ZkdError } from '../../../errors.js';
 import { classifyContainer, describeContainerState, RUN_LABEL, runUnderLease } from '../../registry/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { retryUntil } from '../../../runtime/async/retry-until.js';
-import { withRollback } from '../../../runtime/rollback.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
 import { readWithBackup, isSameFile, type ContainerFile } from './backup.js';
 import type {
   ContainerDelivery,
@@ -19,9 +17,10 @@ import type {
   Ownership,
   OwnershipOverrides,
 } from './container-delivery.js';
-import { isGone, isRemoved } from './container-exits.js';
-import { addDeliveredPaths } from './delivered-paths.js';
+import { isGone, isRemoved, takeTurn, type Turn } from '../../serving/index.js';
+import { addDeliveredPaths, type DeliveredPaths } from './delivered-paths.js';
 import { versionOf } from './delivery-source.js';
+import { chooseNewOwnership } from './file-ownership.js';
 import { replaceFiles } from './replace-files.js';
 
 /** The engine writes underneath these mounts without an error, where the program cannot see the file. */
@@ -46,8 +45,8 @@ export async function deliverIntoContainer(engine: Engine, delivery: ContainerDe
       : delivery;
     try {
       const delivered = await deliverToRunningContainer(engine, container, adapted);
-      await listAsDelivered(engine, container, delivery);
-      return delivered;
+      const listed = await listAsDelivered(engine, container, delivery);
+      return { ...delivered, earlier: delivered.earlier && { ...delivered.earlier, listed } };
     } catch (error) {
       if (hasReason(error, 'failed-with-file')) throw error;
       // Somebody has stopped or removed the container. Another one may take over its name.
@@ -64,14 +63,14 @@ export async function deliverIntoContainer(engine: Engine, delivery: ContainerDe
   });
 }
 
-/** Lists the files for a rollout, which replaces only the containers of `containers run`. */
+/** Lists the files for a rollout, which replaces only the containers of `containers run`. Returns the earlier list. */
 export async function listAsDelivered(
   engine: Engine,
   { id, labels }: ContainerDetails,
   { paths, content, isServiceInstance }: ContainerDelivery,
-): Promise<void> {
+): Promise<DeliveredPaths | undefined> {
   const ofService = isServiceInstance ? { version: versionOf(content), at: new Date().toISOString() } : null;
-  if (RUN_LABEL in labels) await addDeliveredPaths(engine, id, paths, ofService);
+  return RUN_LABEL in labels ? addDeliveredPaths(engine, id, paths, ofService) : undefined;
 }
 
 /** Whether a delivery would leave the container as it is. Changes nothing. */
@@ -84,14 +83,16 @@ export async function isDelivered(engine: Engine, delivery: ContainerDelivery): 
 export async function compareFiles(
   engine: Engine,
   container: ContainerDetails,
-  { paths, content, owner, hasApplied }: ContainerDelivery,
+  { paths, content, owner, isSecret, hasApplied }: ContainerDelivery,
 ): Promise<FileComparison> {
   const hidden = paths.find((path) => RUNTIME_MOUNT.test(path));
   if (hidden !== undefined)
     throw new ZkdError('failure', `the engine cannot write to the file system of ${hidden}: use another folder`);
   const found = await Promise.all(paths.map((path) => readWithBackup(engine, container.id, path)));
-  const desired = found.map(({ path, backup }) =>
-    entryOf(path, content, { ...defaultOwnershipOf(container), ...backup }, owner),
+  const desired = await Promise.all(
+    found.map(async ({ path, backup }) =>
+      entryOf(path, content, backup ?? (await chooseNewOwnership(engine, container, { isSecret, owner })), owner),
+    ),
   );
   const areFilesCurrent = found.every(({ current }, index) => isSameFile(current, desired[index]));
   const isUnfinished = found.some(({ unproven }) => unproven.length > 0);
@@ -109,28 +110,13 @@ async function deliverToRunningContainer(
   container: ContainerDetails,
   delivery: ContainerDelivery,
 ): Promise<ContainerOutcome> {
-  const { id: containerId, name } = container;
+  const { after, paths, serving, isServiceInstance, isOutOfService } = delivery;
   const comparison = await compareFiles(engine, container, delivery);
-  const drain = delivery.drainOf?.(containerId);
-  if (comparison.isDone) {
-    // An interrupted run may have left the instance drained.
-    await drain?.undrain();
-    return { containerId, isChanged: false, warning: undefined };
-  }
-  const update = async (): Promise<string | undefined> => {
-    if (delivery.after.kind === 'restart' && !delivery.isOutOfService) await drain?.drain();
-    return replaceFiles(engine, container, { ...delivery, drain }, comparison);
-  };
-  const release = {
-    description: `put ${name} back into service`,
-    suggestions: [cmd`zkd containers undrain ${name}`],
-    run: async () => drain?.release(),
-  };
-  const work = (): Promise<string | undefined> => withRollback(() => runUnderLease(engine, update), [release]);
-  const announce = delivery.after.kind === 'restart' ? delivery.announceRestart : undefined;
-  const warning = await (announce ? announce(containerId, work) : work());
-  const warnings = [warning, ...(drain?.warnings ?? [])].filter((text) => text !== undefined);
-  return { containerId, isChanged: true, warning: warnings.length > 0 ? warnings.join('; ') : undefined };
+  if (comparison.isDone) return { containerId: container.id, isChanged: false, warning: undefined };
+  const update = (turn?: Turn): Promise<ContainerOutcome> =>
+    replaceFiles(engine, container, { ...delivery, turn }, comparison);
+  if (after.kind !== 'restart' || !serving) return runUnderLease(engine, update);
+  return takeTurn(container, serving, { paths, isOutOfService: !isServiceInstance || isOutOfService }, update);
 }
 
 function entryOf(path: string, content: Buffer, defaults: Ownership, overrides: OwnershipOverrides): ContainerFile {
@@ -141,10 +127,4 @@ function entryOf(path: string, content: Buffer, defaults: Ownership, overrides: 
     uid: overrides.uid ?? defaults.uid,
     gid: overrides.gid ?? defaults.gid,
   };
-}
-
-/** Returns the mode and owner for a new file. A user name falls back to root, as the engine needs numeric ids. */
-function defaultOwnershipOf({ user }: ContainerDetails): Ownership {
-  const [, uid = '0', gid = uid] = /^(\d+)(?::(\d+))?$/.exec(user) ?? [];
-  return { mode: 0o644, uid: Number(uid), gid: Number(gid) };
 }

@@ -12,7 +12,7 @@ import type { ContainerDelivery, ContainerOutcome } from './container-delivery.j
 import { compareFiles, deliverIntoContainer, listAsDelivered } from './into-container.js';
 import { writeOrRestore } from './write-files.js';
 
-const UNCHECKED = 'it was not running, so zkd has not checked that it works with the new file';
+export const UNCHECKED = 'it was not running, so zkd has not checked that it works with the new file';
 
 /** Whether the engine keeps restarting the container. It runs for a moment between two crashes. */
 function isCrashLooping(container: ContainerDetails): boolean {

@@ -41,13 +41,13 @@ function describeVersion({ current, unproven }: FileWithBackup, { content }: Con
 export async function describeLeftFiles(
   engine: Engine,
   delivery: ContainerDelivery,
-  isDrained: boolean,
+  drainedIds: ReadonlySet<string> | undefined,
 ): Promise<string[]> {
   const subject = `Container "${delivery.container}"`;
   const container = await engine.findContainer(delivery.container);
   if (!container) return [`${subject} no longer exists`];
   const files = await Promise.all(delivery.paths.map((path) => readWithBackup(engine, container.id, path)));
-  const drain = isDrained ? ', and zkd has started to drain it' : '';
+  const drain = drainedIds?.has(container.id) ? ', and zkd has started to drain it' : '';
   return [
     `${subject} ${describeState(container.state)}${drain}`,
     ...files.map((file) => `Its file ${file.path} ${describeFile(file, delivery)}`),

@@ -1,6 +1,6 @@
 /** Plans a single delivery: finds the targets, and creates the file with its current content. */
 import type { ContainerSummary, Engine } from '../../../engine/index.js';
-import { viewEngine, type RegistryIdentity } from '../../registry/index.js';
+import { viewEngine } from '../../registry/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { DeliveryOutcome, DeliveryRequest, DeliveryRules } from './container-update.js';
 import { renderContent, sourcesRequestOf, type SourceRoots, type DeliverySource } from './delivery-source.js';
@@ -14,20 +14,16 @@ export interface DeliverySpec extends DeliveryRules {
   readonly selector: TargetSelector;
   readonly roots: SourceRoots;
   readonly source: DeliverySource;
-  /** Returns the ZooKeeper of the latest session. A service's containers that belong to another one are skipped. */
-  readonly identify?: () => Promise<RegistryIdentity>;
   /** Called with all skipped containers of the service each time that they are listed. The last call counts. */
   readonly onSkip?: (skips: readonly Skip[]) => void;
 }
 
-export interface DeliveryContext extends Pick<DeliveryRequest, 'onInterrupted'> {
+export interface DeliveryContext extends Pick<DeliveryRequest, 'onInterrupted' | 'onWarning'> {
   readonly signal: AbortSignal;
   /** Called for each container when it is done. */
   readonly onContainer: (outcome: DeliveryOutcome) => void;
   /** Whether missing targets are only reported, because they may appear later. */
   readonly allowsMissing: boolean;
-  /** Called with a warning, such as for an instance of the service that is not a running container of this engine. */
-  readonly onWarning: (warning: string) => void;
 }
 
 export interface DeliveryPlan extends DeliveryRequest {
@@ -44,11 +40,11 @@ export interface DeliveryPlan extends DeliveryRequest {
 export async function planDelivery(
   session: ZooKeeperSession,
   engine: Engine,
-  { selector, identify, ...request }: DeliverySpec,
-  { allowsMissing, onWarning, ...context }: DeliveryContext,
+  { selector, ...request }: DeliverySpec,
+  { allowsMissing, ...context }: DeliveryContext,
 ): Promise<DeliveryPlan> {
   const view = await viewEngine(engine);
-  const identity = await identify?.();
+  const identity = await request.identify?.();
   const { targets, missing, skips } =
     selector.kind === 'named'
       ? { ...findNamedContainers(selector.targets, view), skips: [] }
@@ -56,7 +52,7 @@ export async function planDelivery(
   request.onSkip?.(skips);
   const isMissingFatal = !allowsMissing && (selector.kind === 'named' || targets.length === 0);
   if (missing[0] && isMissingFatal) throw missing[0];
-  for (const error of missing) onWarning(error.message);
+  for (const error of missing) context.onWarning(error.message);
   const sources = await readSources(session, sourcesRequestOf(request.source, request.roots), context.signal);
   const content = await renderContent(request.source, sources, context.signal);
   const isSecret = await hasSecrets(session, sources.configuration);

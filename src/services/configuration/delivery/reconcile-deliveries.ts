@@ -8,6 +8,7 @@ import type { Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import type { EngineView } from '../../registry/index.js';
 import { ReconcileLoop, RESYNC_MS } from '../../../runtime/async/reconcile-loop.js';
+import { WorkPool } from '../../../runtime/async/work-pool.js';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
 import type { SessionSource, ZooKeeperSession } from '../../../zookeeper/index.js';
 import { hasSecrets } from '../store/secrets.js';
@@ -43,8 +44,7 @@ export interface ReconcileContext extends SessionSource {
   readonly onContainer: (outcome: DeliveryOutcome) => void;
   /** Called with a sentence about another process that is delivering the same file. */
   readonly onWait: (message: string) => void;
-  /** Called with a warning if a delivery has to wait for ZooKeeper. */
-  readonly onDelay: (warning: string) => void;
+  readonly onWarning: DeliveryRequest['onWarning'];
   /** Called when nothing can be delivered, once for each reason until the problem is solved. */
   readonly onError: (error: unknown) => void;
 }
@@ -53,18 +53,23 @@ export interface ReconcileContext extends SessionSource {
  * Keeps the files up to date until the signal aborts, and then waits for the running delivery. Rejects if the
  * configuration cannot be watched.
  */
-export async function reconcileDeliveries(request: ReconcileRequest, context: ReconcileContext): Promise<void> {
+export async function reconcileDeliveries(
+  requests: readonly ReconcileRequest[],
+  context: ReconcileContext,
+): Promise<void> {
   const finished = new AbortController();
   const signal = AbortSignal.any([context.signal, finished.signal]);
-  const reconciler = new Reconciler(request, { ...context, signal });
-  const following = reconciler.follow();
+  // One key can change several files, whose deliveries must not restart the same containers at once.
+  const restarts = new WorkPool(1);
+  const reconcilers = requests.map((request) => new Reconciler(request, { ...context, signal }, restarts));
+  const following = reconcilers.flatMap((reconciler) => reconciler.follow());
   try {
-    await Promise.race([reconciler.run(), ...following]);
+    await Promise.race([...reconcilers.map((reconciler) => reconciler.run()), ...following]);
   } catch (error) {
     if (!context.signal.aborted) throw error;
   } finally {
     finished.abort();
-    await Promise.allSettled([...following, reconciler.delivering]);
+    await Promise.allSettled([...following, ...reconcilers.map(({ delivering }) => delivering)]);
   }
 }
 
@@ -72,6 +77,7 @@ class Reconciler {
   readonly #request: ReconcileRequest;
   readonly #context: ReconcileContext;
   readonly #tracker: TargetTracker;
+  readonly #restarts: WorkPool;
   /** The latest delivery. */
   delivering: Promise<unknown> = Promise.resolve();
   #sources: Sources | undefined;
@@ -94,7 +100,8 @@ class Reconciler {
   #retryAtMs = Infinity;
   readonly #loop = new ReconcileLoop();
 
-  constructor(request: ReconcileRequest, context: ReconcileContext) {
+  constructor(request: ReconcileRequest, context: ReconcileContext, restarts: WorkPool) {
+    this.#restarts = restarts;
     this.#request = request;
     this.#context = context;
     this.#lease = new DeliveryLease(request, context.engine);
@@ -116,7 +123,9 @@ class Reconciler {
     const pass = async (): Promise<void> => {
       this.#retryAtMs = Infinity;
       if (!this.#sources || !this.#tracker.isReady) return;
-      await this.#runPass(this.#sources);
+      const sources = this.#sources;
+      const runPass = (): Promise<void> => this.#runPass(sources);
+      await (this.#request.after.kind === 'restart' ? this.#restarts.run(runPass) : runPass());
       if (this.#retryAtMs === Infinity) this.#backoff.reset();
     };
     return this.#loop.run({ pass, nextPassAtMs: () => this.#retryAtMs }, this.#context.signal);
@@ -132,9 +141,9 @@ class Reconciler {
 
   async #runPass(sources: Sources): Promise<void> {
     try {
-      const { engine, signal, onWait, onDelay } = this.#context;
+      const { engine, signal, onWait, onWarning } = this.#context;
       const session = await this.#openSession();
-      const context = { session, engine: await engine.identify(), signal, onWait, onDelay };
+      const context = { session, engine: await engine.identify(), signal, onWait, onDelay: onWarning };
       // The sources may change during the wait for the lease.
       const problem = await this.#lease.run(context, (turn) => this.#deliverLatest(turn, this.#sources ?? sources));
       if (this.#lease.isUnreleased) this.#scheduleRetry();
@@ -149,7 +158,7 @@ class Reconciler {
 
   /** Renders and delivers the latest content. Returns a problem that a retry would not solve, if there is one. */
   async #deliverLatest(turn: Turn, sources: Sources): Promise<ZkdError | undefined> {
-    const { signal } = this.#context;
+    const { signal, onWarning } = this.#context;
     const { engine, session } = turn;
     if (!turn.isConsecutive) this.#mayBeBehind = true;
     const [view, content, isSecret] = await Promise.all([
@@ -172,7 +181,7 @@ class Reconciler {
       if (hasFile(outcome)) admissions.push(this.#admit(session, view, outcome.container));
       this.#reportOutcome(outcome);
     };
-    const pass = { targets, content, isSecret, engine: view.engine, signal, onContainer };
+    const pass = { targets, content, isSecret, engine: view.engine, signal, onContainer, onWarning };
     const request = { ...this.#request, ...pass, appliedVersions: this.#appliedVersions };
     const delivering = this.#deliver(session, engine, request, view);
     this.delivering = delivering;
@@ -236,7 +245,7 @@ class Reconciler {
     if (rejection?.version !== request.content.version) return undefined;
     if (rejection.kind !== 'notification') return rejection;
     const container = await this.#context.engine.findContainer(rejection.container);
-    const isUnharmed = container && conditionOf(container) === 'healthy' && container.restarts <= rejection.restarts;
+    const isUnharmed = container && conditionOf(container) === 'ready' && container.restarts <= rejection.restarts;
     return isUnharmed ? undefined : rejection;
   }
 

@@ -2,7 +2,8 @@
  * Keeps the agent from registering new containers of a service until they have their file. The gate consists of
  * ephemeral znodes, so it stops blocking registrations when the ZooKeeper session that created them ends.
  */
-import { gateMark, labelledService, passMark, removeMark, setMark, type EngineView } from '../../registry/index.js';
+import type { ContainerSummary } from '../../../engine/index.js';
+import { gateMark, passMark, removeMark, setMark, type EngineView } from '../../registry/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 
 export class RegistrationGate {
@@ -20,8 +21,7 @@ export class RegistrationGate {
    * Starts to block the registration of new containers. Safe to repeat. Containers that are already running at the
    * first call in a session may be serving requests, so they are not blocked.
    */
-  async close(session: ZooKeeperSession, view: EngineView): Promise<void> {
-    const instances = view.containers.filter(({ labels }) => labelledService(labels) === this.#service);
+  async close(session: ZooKeeperSession, view: EngineView, instances: readonly ContainerSummary[]): Promise<void> {
     if (this.#closedBySession !== session.id) {
       this.#admitted.clear();
       await Promise.all(

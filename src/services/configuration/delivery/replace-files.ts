@@ -1,9 +1,11 @@
 /** Tries new files in one running container, and restores the old ones if the container fails with them. */
 import type { ContainerDetails, Engine } from '../../../engine/index.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../../errors.js';
-import { notifyProgram } from './after-delivery.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+import { notifyProgram, signalOf } from './after-delivery.js';
 import { createBackupEntry, isSameFile, removeBackups } from './backup.js';
-import type { ContainerDelivery, FileComparison, FileFailure } from './container-delivery.js';
+import { checkContainer, mayFinish } from './check-container.js';
+import type { ContainerDelivery, ContainerOutcome, FileComparison, FileFailure } from './container-delivery.js';
 import {
   describeExit,
   detectCrash,
@@ -13,15 +15,15 @@ import {
   isRemoved,
   stoppedError,
   type Crash,
-} from './container-exits.js';
+  type Turn,
+} from '../../serving/index.js';
 import { versionOf } from './delivery-source.js';
 import { addClause } from './left-state.js';
-import type { RestartDrain } from './restart-drain.js';
 import { restoreAfterExit, rollBack, type FileReplacement, type RollbackReport } from './rollback.js';
-import { waitUntilHealthy } from './wait-until-healthy.js';
 import { writeOrRestore } from './write-files.js';
 
-type DrainedDelivery = ContainerDelivery & { readonly drain: RestartDrain | undefined };
+/** A delivery has a turn if it restarts the container. */
+type DrainedDelivery = ContainerDelivery & { readonly turn: Turn | undefined };
 
 interface Attempt {
   readonly engine: Engine;
@@ -44,16 +46,16 @@ const ALREADY_HAD_FILE: RollbackReport = {
   details: {},
 };
 
-/** Writes the files, notifies the program, and waits until it works. Returns a warning, if there is one. */
+/** Writes the files, notifies the program, and waits until it works. */
 export async function replaceFiles(
   engine: Engine,
   container: ContainerDetails,
   delivery: DrainedDelivery,
   comparison: FileComparison,
-): Promise<string | undefined> {
+): Promise<ContainerOutcome> {
   const { found, desired, areFilesCurrent, isUnfinished } = comparison;
   const version = versionOf(delivery.content);
-  const hasBackups = !areFilesCurrent && delivery.after.kind !== 'nothing';
+  const hasBackups = !areFilesCurrent && (delivery.after.kind !== 'nothing' || needsCheck(delivery, comparison));
   const replacement: FileReplacement = { containerId: container.id, found, version, hasBackups };
   const attempt: Attempt = { engine, container, delivery, comparison, replacement, startedAt: performance.now() };
   const backups = hasBackups ? found.map((file) => createBackupEntry(file, version)) : [];
@@ -62,10 +64,39 @@ export async function replaceFiles(
     const kind = hasReason(error, 'unwell') ? 'unhealthy' : 'notification';
     return undoAndReject(attempt, { error, kind });
   });
-  await waitUntilServing(attempt).catch((error: unknown) => undoAndReject(attempt, { error, kind: 'unhealthy' }));
-  if (isUnfinished || hasBackups) await removeBackups(engine, container.id, delivery.paths);
-  return warning;
+  const checked = await waitUntilServing(attempt).catch((error: unknown) =>
+    undoAndReject(attempt, { error, kind: 'unhealthy' }),
+  );
+  if (isUnfinished || hasBackups)
+    await removeBackups(engine, container.id, delivery.paths).catch(
+      ignoreError('A job may have finished, and have been removed', {
+        only: (error) => isGone(error) && mayFinish(container, delivery, found),
+      }),
+    );
+  const finish = needsCheck(delivery, comparison) && !checked ? 'it has exited with code 0' : undefined;
+  const warnings = [warning, finish, describeExposure(delivery, comparison)].filter((text) => text !== undefined);
+  return {
+    containerId: container.id,
+    isChanged: true,
+    warning: warnings.join('; ') || undefined,
+    checked,
+    earlier: { found },
+  };
 }
+
+const READABLE_BY_OTHERS = 0o004;
+
+/** An existing file keeps its mode, because zkd does not know which users of the container have to read it. */
+function describeExposure({ isSecret, owner }: ContainerDelivery, { desired }: FileComparison): string | undefined {
+  const exposed = desired.find(({ mode }) => (mode & READABLE_BY_OTHERS) !== 0);
+  if (!isSecret || owner.mode !== undefined || !exposed) return undefined;
+  return `${exposed.path} has secret keys, and every user of the container can read it. To restrict it, pass --mode 0600 and the program's user in --owner`;
+}
+
+const needsCheck = (
+  { isUnchecked, isCanary, isOutOfService }: ContainerDelivery,
+  { isUnfinished }: FileComparison,
+): boolean => !isUnchecked && (isUnfinished || isCanary === true || !isOutOfService);
 
 function notify({ engine, container, delivery }: Attempt): Promise<string | undefined> {
   const { after, timeoutMs, isSecret, signal } = delivery;
@@ -73,13 +104,17 @@ function notify({ engine, container, delivery }: Attempt): Promise<string | unde
   return after.kind === 'command' ? detectCrash(engine, container, signal, send) : send();
 }
 
-function waitUntilServing({ engine, container, delivery, comparison }: Attempt): Promise<void> {
-  const { after, isCanary, isOutOfService, isServiceInstance, signal } = delivery;
-  const wait = async (): Promise<void> => {
-    if (after.kind !== 'nothing' && (comparison.isUnfinished || isCanary || !isOutOfService))
-      await waitUntilHealthy(engine, { container, wasRestarted: after.kind === 'restart' }, delivery);
+function waitUntilServing(attempt: Attempt): Promise<ContainerDetails | undefined> {
+  const { engine, container, delivery, comparison, startedAt } = attempt;
+  const { turn, isServiceInstance, signal } = delivery;
+  const wait = async (): Promise<ContainerDetails | undefined> => {
+    const isChecked = needsCheck(delivery, comparison);
+    const checked = isChecked
+      ? await checkContainer(engine, container, delivery, { startedAt, found: comparison.found })
+      : undefined;
     // The health checks of the load balancers may reject the new file, too.
-    await delivery.drain?.undrain();
+    await turn?.returnToService();
+    return checked;
   };
   return isServiceInstance ? detectExternalStop(engine, { containerId: container.id, signal }, wait) : wait();
 }
@@ -116,7 +151,7 @@ async function findCrashBeforeNotification(attempt: Attempt): Promise<Crash | un
   const { engine, container, delivery, replacement, startedAt } = attempt;
   const current = replacement.hasBackups ? await engine.findContainer(container.id) : undefined;
   if (current?.state !== 'exited') return undefined;
-  return findCrash(engine, container, delivery.after, startedAt);
+  return findCrash(engine, container, signalOf(delivery.after), startedAt);
 }
 
 async function rollBackAndReject(attempt: Attempt, failure: Failure): Promise<never> {
@@ -138,7 +173,7 @@ async function rejectIfRemoved(attempt: Attempt, { kind }: Failure): Promise<voi
   // The events of a restart are those of a stop. Docker 20.10 sometimes removes such a container between the two steps.
   if (container.autoRemove === true && delivery.after.kind === 'restart' && kind === 'notification')
     throw removedError(attempt, 'it was started with --rm, and was removed during its restart');
-  const crash = await findCrash(engine, container, delivery.after, startedAt);
+  const crash = await findCrash(engine, container, signalOf(delivery.after), startedAt);
   if (!crash) throw stoppedError();
   const error = crashError(`${describeExit(crash)}, and was then removed`);
   reportFailure(attempt, { error, kind: 'unhealthy' });

@@ -7,6 +7,7 @@ import { hasReason, messageOf, ZkdError } from '../../../errors.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { parseStoredObject } from '../../../runtime/stored-format.js';
 import { notifyProgram, type AfterDelivery } from './after-delivery.js';
+import { writeAtomically } from './atomic-write.js';
 import {
   createBackupEntry,
   backupPathOf,
@@ -132,7 +133,7 @@ function restoreOldFiles(engine: Engine, { containerId, found }: FileReplacement
   return describeFailure('the old file could not be restored', async () => {
     for (const { path, backup } of found) {
       if (!backup || isSameFile(await engine.readEntry(containerId, path), backup)) continue;
-      await engine.writeFiles(containerId, [backup]);
+      await writeAtomically(engine, containerId, [backup]);
     }
   });
 }

@@ -33,6 +33,7 @@ function describeMiss(update: ContainerUpdate): string {
 /** Returns the outcomes, and reports the instances that have none. */
 export function selectOutcomes(updates: readonly ContainerUpdate[], { onMissed }: DeliveryRequest): DeliveryOutcome[] {
   const leftOut = updates.filter((update) => isLeftOut(update, updates));
-  for (const update of leftOut) onMissed?.({ container: update.container, cause: describeMiss(update) });
+  for (const update of leftOut)
+    onMissed?.({ container: update.container, cause: describeMiss(update), isReplica: true });
   return updates.filter((update) => !leftOut.includes(update)).map(({ outcome }) => outcome);
 }

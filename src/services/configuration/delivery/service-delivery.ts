@@ -7,6 +7,8 @@ import { classifyContainer, describeContainerState, viewEngine, type Clients } f
 import { hasFile, type DeliveryOutcome } from './container-update.js';
 import type { ServiceSelector, DeliveryTarget } from './delivery-targets.js';
 import { GuardedDelivery } from './guarded-delivery.js';
+import { UNCHECKED } from './into-stopped-container.js';
+import { selectOutdated } from './outdated-replicas.js';
 import { planDelivery, type DeliveryContext, type DeliveryPlan, type DeliverySpec } from './plan-delivery.js';
 import { findServiceTargets, type ServiceTargets } from './service-targets.js';
 import type { Skip } from './skips.js';
@@ -14,6 +16,8 @@ import type { Skip } from './skips.js';
 export interface DeliveryResult {
   readonly version: string;
   readonly outcomes: readonly DeliveryOutcome[];
+  /** The skipped replicas that do not have the file, such as a paused one. */
+  readonly outdated: readonly Skip[];
 }
 
 type ServiceSpec = DeliverySpec & { readonly selector: ServiceSelector };
@@ -30,8 +34,7 @@ export async function deliverToService(
 ): Promise<DeliveryResult> {
   const plan = await planDelivery(clients.session, clients.engine, spec, context);
   context.signal.throwIfAborted();
-  const outcomes = await new ServiceDelivery(clients, spec, context, plan).run();
-  return { version: plan.content.version, outcomes };
+  return new ServiceDelivery(clients, spec, context, plan).run();
 }
 
 class ServiceDelivery {
@@ -49,7 +52,7 @@ class ServiceDelivery {
     private readonly plan: DeliveryPlan,
   ) {}
 
-  async run(): Promise<DeliveryOutcome[]> {
+  async run(): Promise<DeliveryResult> {
     let snapshot = await this.#deliverAndList(this.plan.targets, false);
     const latecomers = snapshot ? this.#selectLatecomers(snapshot) : [];
     // There is only one more round, so that a stream of new containers cannot keep the command running.
@@ -58,8 +61,11 @@ class ServiceDelivery {
     const skips = snapshot ? this.#selectSkips(snapshot) : this.plan.skips;
     const isNamed = ({ container }: Skip): boolean => skips.some((skip) => skip.container === container);
     const missed = [...this.#missed.values()].filter((skip) => !isNamed(skip) && !this.#wasRenamed(skip, snapshot));
-    this.spec.onSkip?.([...skips, ...missed]);
-    return [...this.#outcomes.values()];
+    const skipped = [...skips, ...missed];
+    this.spec.onSkip?.(skipped);
+    const { version, bytes: content } = this.plan.content;
+    const outdated = await selectOutdated(this.clients.engine, skipped, { path: this.spec.selector.path, content });
+    return { version, outcomes: [...this.#outcomes.values()], outdated };
   }
 
   /** Runs one round. Unless that has failed, returns the service's containers afterwards. */
@@ -120,7 +126,7 @@ class ServiceDelivery {
   #warnAboutStopped(snapshot: Snapshot): void {
     for (const { container: name, outcome, warning } of this.#outcomes.values()) {
       const container = snapshot.containers.find((candidate) => candidate.name === name);
-      if (outcome !== 'delivered' || warning !== null || container?.state === 'running') continue;
+      if (outcome !== 'delivered' || warning === UNCHECKED || container?.state === 'running') continue;
       if (this.#wasRenamed({ container: name }, snapshot)) continue;
       const state = describeContainerState(classifyContainer(container));
       this.context.onWarning(`${name} has received the file, but ${state}`);

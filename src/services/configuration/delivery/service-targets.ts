@@ -1,13 +1,14 @@
 /** Finds the targets of a single delivery to a service, and the reason for skipping each other container. */
-import type { ContainerState, ContainerSummary } from '../../../engine/index.js';
-import { hasReason } from '../../../errors.js';
+import { CONTAINER_STATES, type ContainerState, type ContainerSummary } from '../../../engine/index.js';
+import { hasCode, hasReason } from '../../../errors.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { nodeName, type ZooKeeperSession } from '../../../zookeeper/index.js';
-import { labelledService, listRegistrations, SERVICE_LABEL, type EngineView } from '../../registry/index.js';
+import { listRegistrations, readMarks, SERVICE_LABEL, type EngineView } from '../../registry/index.js';
 import { listRecordNodes, readRecord, recordPath } from './delivery-records.js';
-import { findInstances, type FoundTargets, type ServiceSelector } from './delivery-targets.js';
+import { findInstances, type DeliveryTarget, type FoundTargets, type ServiceSelector } from './delivery-targets.js';
 import { findCandidates, type LocalEngine } from '../../registry/replicas/index.js';
-import { describeSkips, type Skip } from './skips.js';
+import { isBeingReplaced } from '../../serving/index.js';
+import { describePaused, describeReplaced, describeSkips, type Skip } from './skips.js';
 
 /** A container in another state cannot be written to, or its program can be neither notified nor started. */
 const TARGET_STATES: readonly ContainerState[] = ['running', 'restarting', 'exited', 'created'];
@@ -25,24 +26,63 @@ export async function findServiceTargets(
   const { view } = local;
   const query = { root, service: selector.service };
   const { registrations } = await listRegistrations(session, query, Promise.resolve(view));
-  const candidateQuery = { ...query, registrations, states: TARGET_STATES };
-  const { candidates, skipped: excluded } = await findCandidates(session, candidateQuery, local);
-  const found = findInstances(selector, registrations, view, candidates, excluded);
-  const others = view.containers.filter(({ name }) => !found.targets.some(({ container }) => container === name));
-  const isKnown = ({ id, labels }: ContainerSummary): boolean =>
-    labelledService(labels) === selector.service || registrations.some(({ container }) => container?.id === id);
-  const unknown = others.filter((container) => !isKnown(container));
+  const candidateQuery = { ...query, registrations, states: CONTAINER_STATES };
+  const { instances, candidates, skipped: excluded } = await findCandidates(session, candidateQuery, local);
+  const registered = view.containers.filter(({ id }) => registrations.some(({ container }) => container?.id === id));
+  const known = [...new Set([...instances, ...registered])];
+  const unknown = view.containers.filter((container) => !known.includes(container));
   const formerTargets = await selectFormerTargets(session, unknown, { ...selector, root }, view);
-  const unregistered = formerTargets.map(({ name }) => ({
-    container: name,
-    cause: `it is not registered, and has no label ${SERVICE_LABEL.service}=${selector.service}`,
-  }));
-  return { ...found, skips: [...describeSkips(others.filter(isKnown), excluded), ...unregistered] };
+  // One that runs without a record may have left the service on purpose.
+  const deregistered = formerTargets.filter(({ state }) => state === 'running');
+  const stopped = formerTargets.filter(({ state }) => state !== 'running');
+  const replicas = [...new Set([...candidates, ...stopped, ...registered.filter(({ id }) => !excluded.has(id))])];
+  const replaced = await selectReplaced(session, replicas, view);
+  const paused = replicas.filter((container) => container.state === 'paused' && !replaced.includes(container));
+  const writable = [...candidates, ...stopped].filter(({ state }) => TARGET_STATES.includes(state));
+  const found = findInstances(selector, registrations, view, writable, excluded);
+  const targets = withoutContainers(found.targets, replaced);
+  const isAccountedFor = (container: ContainerSummary): boolean =>
+    paused.includes(container) ||
+    found.targets.some((target) => target.container === container.name) ||
+    replaced.includes(container);
+  const skips = [
+    ...paused.map(describePaused),
+    ...replaced.map((container) => describeReplaced(container, selector.service)),
+    ...describeSkips(
+      known.filter((container) => !isAccountedFor(container)),
+      excluded,
+    ),
+    ...deregistered.map(({ name }) => ({
+      container: name,
+      cause: `it is not registered, and has no label ${SERVICE_LABEL.service}=${selector.service}`,
+    })),
+  ];
+  return { ...found, targets, skips };
 }
+
+/** Selects the containers that a rollout has started to replace. */
+export async function selectReplaced(
+  session: ZooKeeperSession,
+  containers: readonly ContainerSummary[],
+  { engine }: EngineView,
+): Promise<ContainerSummary[]> {
+  const marks = await readMarks(session, engine.id).catch(
+    ignoreError('A user who may deliver files does not need the permission for rollouts', {
+      only: (error) => hasCode(error, 'denied'),
+      fallback: new Set<string>(),
+    }),
+  );
+  return containers.filter(({ id }) => isBeingReplaced(marks, id));
+}
+
+export const withoutContainers = (
+  targets: readonly DeliveryTarget[],
+  containers: readonly ContainerSummary[],
+): DeliveryTarget[] => targets.filter((target) => !containers.some(({ name }) => name === target.container));
 
 /**
  * Selects the containers that have received this file of the service before. The agent can take a service's name from
- * a variable or an image, and nothing else then links an unregistered container to its service.
+ * an image, and without a running agent nothing else then links an unregistered container to its service.
  */
 async function selectFormerTargets(
   session: ZooKeeperSession,

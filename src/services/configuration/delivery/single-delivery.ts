@@ -4,10 +4,12 @@
  * updates new containers by itself, and a rollout waits for that.
  */
 import { hasCode, messageOf } from '../../../errors.js';
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import { acquireServiceLease, type Clients } from '../../registry/index.js';
 import type { DeliveryOutcome, DeliveryRequest } from './container-update.js';
 import { DeliveryLease } from './delivery-lease.js';
 import { GuardedDelivery } from './guarded-delivery.js';
+import { selectOutdated } from './outdated-replicas.js';
 import { planDelivery, type DeliveryContext, type DeliverySpec } from './plan-delivery.js';
 import { previewDelivery } from './preview-delivery.js';
 import { deliverToService, type DeliveryResult } from './service-delivery.js';
@@ -16,6 +18,8 @@ import type { Skip } from './skips.js';
 export interface SingleDeliveryContext extends DeliveryContext {
   /** Called with a sentence about the process that this one has to wait for. */
   readonly onWait: (message: string) => void;
+  /** How long ZooKeeper may be unavailable during that wait. */
+  readonly outageTimeoutMs: number;
   /** Called when containers may start to change. After an abort, the caller must wait for `work` to settle. */
   readonly onStart: (work: Promise<unknown>) => void;
 }
@@ -34,12 +38,14 @@ export async function planSingleDelivery(
 ): Promise<SingleDelivery> {
   const { session, engine } = clients;
   const { selector } = spec;
-  const warnings: string[] = [];
-  const onWarning = (warning: string): void => void warnings.push(warning);
-  const plan = await planDelivery(session, engine, spec, { ...context, onWarning });
+  const warnings: Suggestion[] = [];
+  const onWarning = (warning: Suggestion): void => void warnings.push(warning);
+  const planned = await planDelivery(session, engine, spec, { ...context, onWarning });
+  const plan = { ...planned, onWarning: context.onWarning };
   const resultOf = (outcomes: readonly DeliveryOutcome[]): DeliveryResult => ({
     version: plan.content.version,
     outcomes,
+    outdated: [],
   });
   const start = <T>(work: Promise<T>): Promise<T> => {
     context.onStart(work);
@@ -50,16 +56,19 @@ export async function planSingleDelivery(
       for (const warning of warnings) context.onWarning(warning);
       const missed: Skip[] = [];
       const outcomes = await previewDelivery(session, engine, { ...plan, onMissed: (skip) => missed.push(skip) });
-      spec.onSkip?.([...plan.skips, ...missed]);
-      return resultOf(outcomes);
+      const skips = [...plan.skips, ...missed];
+      spec.onSkip?.(skips);
+      if (selector.kind === 'named') return resultOf(outcomes);
+      const outdated = await selectOutdated(engine, skips, { path: selector.path, content: plan.content.bytes });
+      return { ...resultOf(outcomes), outdated };
     },
     async apply() {
-      const { signal, onWait } = context;
+      const { signal, onWait, outageTimeoutMs } = context;
       signal.throwIfAborted();
       if (selector.kind === 'named') return resultOf(await start(new GuardedDelivery().deliver(session, engine, plan)));
       // With the leases in the other order, a watcher could not serve the rollout that this process waits for.
       await awaitServiceLease(clients, selector.service, plan, context);
-      const lease = { session, engine: plan.engine, signal, onWait, onDelay: context.onWarning };
+      const lease = { session, engine: plan.engine, signal, onWait, outageTimeoutMs, onDelay: context.onWarning };
       // The plan is outdated, because the holders of the leases may have changed the containers and their files.
       const deliver = (turn: Clients): Promise<DeliveryResult> =>
         start(deliverToService(turn, { ...spec, selector }, context));
@@ -73,11 +82,12 @@ async function awaitServiceLease(
   { session }: Clients,
   service: string,
   plan: DeliveryRequest,
-  { signal, onWait, onWarning }: SingleDeliveryContext,
+  { signal, onWait, onWarning, outageTimeoutMs }: SingleDeliveryContext,
 ): Promise<void> {
   const announceWait = (holder: string): void => onWait(`Waiting for a rollout or removal: ${holder}`);
   try {
-    await acquireServiceLease(session, { engineId: plan.engine.id, service, work: 'delivery' }, signal, announceWait);
+    const work = { engineId: plan.engine.id, service, work: 'delivery', outageTimeoutMs } as const;
+    await acquireServiceLease(session, work, signal, announceWait);
   } catch (error) {
     // A user who may deliver files does not need the permission for rollouts.
     if (!hasCode(error, 'denied')) throw error;

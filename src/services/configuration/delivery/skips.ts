@@ -1,6 +1,8 @@
 /** Says why a container of a service does not get a delivered file. Pure. */
 import type { ContainerState, ContainerSummary } from '../../../engine/index.js';
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { UNKNOWN_OWNER } from '../../registry/replicas/index.js';
+import { adviseOnRollout, BEING_REPLACED } from '../../serving/index.js';
 
 /** A container of the service that does not get the file. */
 export interface SkippedContainer {
@@ -10,7 +12,9 @@ export interface SkippedContainer {
 
 export interface Skip extends SkippedContainer {
   /** A sentence that tells the user how to give the file to this container. */
-  readonly remedy?: string;
+  readonly remedy?: Suggestion;
+  /** Whether it is known to be a replica of this registry's service, so that it should have the file. */
+  readonly isReplica?: boolean;
 }
 
 const CAUSE_BY_STATE: Readonly<Partial<Record<ContainerState, string>>> = {
@@ -20,6 +24,20 @@ const CAUSE_BY_STATE: Readonly<Partial<Record<ContainerState, string>>> = {
 };
 
 const USE_TARGET = 'To include it, use --target';
+
+export const describePaused = ({ name }: ContainerSummary): Skip => ({
+  container: name,
+  cause: 'it is paused',
+  remedy: advice`To let it continue: ${cmd`docker unpause ${name}`}`,
+  isReplica: true,
+});
+
+export const describeReplaced = ({ name }: ContainerSummary, service: string): Skip => ({
+  container: name,
+  cause: BEING_REPLACED,
+  remedy: adviseOnRollout(service),
+  isReplica: true,
+});
 
 /** Describes containers that are no targets. `excluded` has the causes of the agent's rules, by container id. */
 export function describeSkips(containers: readonly ContainerSummary[], excluded: ReadonlyMap<string, string>): Skip[] {

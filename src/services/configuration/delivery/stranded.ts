@@ -30,7 +30,7 @@ export async function findStrandedTargets(
   for (const target of findExitedTargets(selector, view)) {
     const path = rejectionPath({ ...target, engine: view.engine, registry: roots.registry });
     const rejection = await readRejection(session, path);
-    const container = rejection && (await engine.findContainer(target.container));
+    const container = rejection?.container === target.container && (await engine.findContainer(target.container));
     if (container && (await isStranded(engine, container, [target.path], rejection))) stranded.push(target);
   }
   return stranded;

@@ -4,8 +4,8 @@ import { isUnavailable } from '../../../errors.js';
 import {
   ContainerObserver,
   followRegistry,
+  isInstanceOf,
   joinContainers,
-  labelledService,
   observeContainers,
   STOP_GRACE_MS,
   type EngineView,
@@ -22,7 +22,8 @@ import {
 } from './delivery-targets.js';
 import type { DeliverySpec } from './plan-delivery.js';
 import { RegistrationGate } from './registration-gate.js';
-import { findCandidates, listInstances } from '../../registry/replicas/index.js';
+import { findCandidates } from '../../registry/replicas/index.js';
+import { selectReplaced, withoutContainers } from './service-targets.js';
 import { describeSkips } from './skips.js';
 
 interface TrackerContext extends SessionSource {
@@ -118,24 +119,29 @@ export class TargetTracker {
 
   async #findInstances(selector: ServiceSelector, view: EngineView): Promise<FoundTargets> {
     const session = await this.#context.sharedSession();
-    await this.gate?.close(session, view);
     const local = { engine: this.#context.engine, view, identity: await this.#identifyRegistry?.() };
     // An exited container gets the file when it starts. One in a crash loop may never run long enough for that.
-    const states = ['running', 'restarting'] as const;
+    const states = ['running', 'restarting', 'paused'] as const;
     const registrations = joinContainers(this.#registry?.instances ?? [], view);
     const query = { root: this.#registryRoot, service: selector.service, registrations, states };
-    const { candidates: found, skipped } = await findCandidates(session, query, local);
+    const { instances, candidates: all, skipped } = await findCandidates(session, query, local);
+    await this.gate?.close(session, view, instances);
+    const found = all.filter(({ state }) => state !== 'paused');
     const excluded = view.containers.filter(({ id, state }) => state === 'running' && skipped.has(id));
-    const paused = listInstances(selector.service, view, ['paused']);
+    const paused = instances.filter(({ state }) => state === 'paused');
     this.#onSkip?.(describeSkips([...excluded, ...paused], skipped));
     const isKnown = (id: string): boolean =>
       found.length > 0 || registrations.some(({ container }) => container?.id === id);
     // Some running instances are unknown if this engine has no agent yet. An agent may start later, so check again.
-    if (!listInstances(selector.service, view).every(({ id }) => isKnown(id))) this.#context.scheduleRetry();
+    if (instances.some(({ id, state }) => state === 'running' && !isKnown(id))) this.#context.scheduleRetry();
     const candidates = found
       .filter(({ id }) => !this.#isStopping(id))
       .map((candidate) => ({ ...candidate, isHeld: this.gate?.holds(candidate.id) === true }));
-    return findInstances(selector, registrations, view, candidates, skipped);
+    const { targets, missing } = findInstances(selector, registrations, view, candidates, skipped);
+    const replaced = await selectReplaced(session, found, view);
+    // No event reports that a rollout has given up its replacement.
+    if (replaced.length > 0) this.#context.scheduleRetry();
+    return { targets: withoutContainers(targets, replaced), missing };
   }
 
   #isStopping(id: string): boolean {
@@ -161,7 +167,7 @@ export class TargetTracker {
     const container = this.#observer.find(id);
     if (!container) return;
     const selector = this.#selector;
-    const isInstance = selector.kind === 'service' && labelledService(container.labels) === selector.service;
+    const isInstance = selector.kind === 'service' && isInstanceOf(container, selector.service);
     const lastStart = this.#lastStarts.get(container.name) ?? this.#lastStarts.get(id);
     if (lastStart === undefined && !isInstance) return;
     const start = container.state === 'running' ? `${id} ${container.startedAt ?? ''}` : NOT_STARTED;

@@ -1,22 +1,27 @@
 /** Writes delivered files into a container, and explains why that has failed. */
 import type { Engine, FileEntry } from '../../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../../errors.js';
-import { isGone } from './container-exits.js';
+import { isGone } from '../../serving/index.js';
+import { writeAtomically } from './atomic-write.js';
 import { undoFailedWrite, type FileReplacement } from './rollback.js';
 
-/** Writes the files in the given order, so backups must come first. Restores the old files if that fails. */
+/** Writes the files after the backups among them. Restores the old files if that fails. */
 export async function writeOrRestore(
   engine: Engine,
   files: readonly FileEntry[],
   replacement: FileReplacement,
 ): Promise<void> {
+  const { containerId, found } = replacement;
+  const delivered = files.filter((file) => found.some(({ path }) => path === file.path));
+  const backups = files.filter((file) => !delivered.includes(file));
   try {
-    await engine.writeFiles(replacement.containerId, files);
+    if (backups.length > 0) await engine.writeFiles(containerId, backups);
+    await writeAtomically(engine, containerId, delivered);
   } catch (error) {
     if (isGone(error) || hasReason(error, 'unreachable', 'lease-lost')) throw error;
     const message = messageOf(error);
     const reason = WRITE_FAILURES.find(([text]) => text.test(message))?.[1] ?? message;
-    // The engine removes the old file before it writes the new one, so a full disk can leave neither.
+    // In place, the engine removes the old file before it writes the new one, so a full disk can leave neither.
     const problem = await undoFailedWrite(engine, replacement);
     if (!problem) throw new ZkdError('failure', reason, { cause: error });
     throw new ZkdError('failure', `${reason}; ${problem.summary}`, { cause: error, details: problem.details });

@@ -32,6 +32,8 @@ export interface RunWithKeysRequest extends Launch, VariableNaming {
    * process's terminal.
    */
   readonly hasOwnGroup: boolean;
+  /** Whether the command must get no variable except the keys, and so not the mark of its process tree either. */
+  readonly isPristine: boolean;
   readonly onChange: OnChange;
   /** How long the command has to exit before it is killed for a restart. */
   readonly graceMs: number;
@@ -133,11 +135,15 @@ class DesiredVariables {
 
 const TERMINATING_SIGNALS: readonly (ForwardedSignal | null)[] = ['SIGINT', 'SIGTERM', 'SIGQUIT'];
 const POLL_INTERVAL_MS = 20;
+/** How long killed processes get to disappear. Those of another user never do. */
+const KILL_TIMEOUT_MS = 1000;
 
 class CommandSupervisor {
   readonly #request: RunWithKeysRequest;
   readonly #listener: RunListener;
   #child: StartedChild | undefined;
+  /** The processes of the current run. At a terminal, they have no process group that could be signalled. */
+  #tree = new ProcessTree();
   #stopWatchingProcesses = (): void => undefined;
   #isTerminating = false;
   readonly #signals = forwardSignals((signal) => {
@@ -203,12 +209,15 @@ class CommandSupervisor {
   }
 
   #start(variables: Variables): StartedChild {
-    const { hasOwnGroup, command, env } = this.#request;
-    this.#child = startChild({ ...withVariables(variables, { command, env }), hasOwnGroup });
+    const { hasOwnGroup, isPristine, command, env } = this.#request;
+    const tree = new ProcessTree();
+    this.#tree = tree;
+    if (!hasOwnGroup) tree.recordSharedGroup();
+    const launch = withVariables(variables, { command, env: hasOwnGroup || isPristine ? env : tree.withMark(env) });
+    this.#child = startChild({ ...launch, hasOwnGroup });
     const { pid } = this.#child.process;
     this.#stopWatchingProcesses();
     if (pid === undefined) return this.#child;
-    const tree = new ProcessTree();
     tree.setCommand({ pid, hasOwnGroup });
     this.#stopWatchingProcesses = watchForOtherUserProcesses(
       () => selectOtherUserProcesses(tree.list()),
@@ -217,22 +226,34 @@ class CommandSupervisor {
     return this.#child;
   }
 
-  /** Waits until the stopped command and its process group have exited, as the next run may need their ports. */
+  /** Waits until the stopped command and its other processes have exited, as the next run may need their ports. */
   async #waitForExit({ process: { pid }, end }: StartedChild): Promise<ChildExit> {
     const { hasOwnGroup, graceMs } = this.#request;
     const hasExited = async (): Promise<boolean> => {
       await end;
-      return !hasOwnGroup || pid === undefined || !isGroupAlive(pid);
+      if (pid === undefined) return true;
+      return hasOwnGroup ? !isGroupAlive(pid) : this.#tree.list().length === 0;
     };
-    const waiting = waitUntil(hasExited, { timeoutMs: graceMs, intervalMs: POLL_INTERVAL_MS });
-    const hasExitedInTime = await waitAtMost(graceMs, waiting);
-    if (hasExitedInTime !== true) this.#signal('SIGKILL');
+    const waitFor = (timeoutMs: number): Promise<boolean | undefined> =>
+      waitAtMost(timeoutMs, waitUntil(hasExited, { timeoutMs, intervalMs: POLL_INTERVAL_MS }));
+    if (await waitFor(graceMs)) return end;
+    this.#signal('SIGKILL');
+    await waitFor(KILL_TIMEOUT_MS);
     return end;
   }
 
-  /** Sends a signal to the command. Returns false if this process has no permission to do so. */
+  /**
+   * Sends a signal to the command. SIGTERM and SIGKILL always reach its other processes too. Returns false if this
+   * process has no permission to signal the command.
+   */
   #signal(name: NodeJS.Signals): boolean {
+    const { hasOwnGroup } = this.#request;
     const pid = this.#child?.process.pid;
-    return pid === undefined || signalCommand({ pid, hasOwnGroup: this.#request.hasOwnGroup }, name);
+    if (pid === undefined) return true;
+    if (hasOwnGroup || (name !== 'SIGTERM' && name !== 'SIGKILL')) return signalCommand({ pid, hasOwnGroup }, name);
+    if (!signalCommand({ pid, hasOwnGroup }, 0)) return false;
+    if (name === 'SIGTERM') this.#tree.terminate();
+    else this.#tree.kill();
+    return true;
   }
 }

@@ -2,6 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode, hasReason, isUnavailable, ZkdError } from '../../../errors.js';
 import { retryDuringOutage } from '../../../runtime/async/retry-during-outage.js';
+import { systemClock } from '../../../runtime/async/retry-until.js';
+import { logIgnoredError } from '../../../runtime/ignore-error.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
 import type { SessionSource, ZooKeeperSession } from '../../../zookeeper/index.js';
 import { watchTree, type ZnodeEvent } from '../../../znodes/index.js';
@@ -19,6 +21,7 @@ export interface FollowRequest extends KeyRange {
 
 const DEFAULT_SETTLE_MS = 100;
 const MAX_SETTLE_MS = 10_000;
+const ACCESS_CHECK_INTERVAL_MS = 2000;
 
 /** Returns the maximum time to wait if changes never stop. */
 export const maxSettleMs = (settleMs: number): number => Math.max(MAX_SETTLE_MS, settleMs);
@@ -27,7 +30,7 @@ export const maxSettleMs = (settleMs: number): number => Math.max(MAX_SETTLE_MS,
  * Yields the configuration at the start, and again when a key was created or deleted or its value has changed. After a
  * change, it waits until the keys have been unchanged for `settleMs`, and starts over if they change during the read.
  * It waits no longer than {@link maxSettleMs}. Every configuration is consistent, as with `readConfiguration`. It sends
- * no requests while nothing changes.
+ * no requests while nothing changes, except to check whether an unreadable key has become readable.
  *
  * Survives lost connections and sessions of any duration; the next configuration includes what changed meanwhile.
  * Rejects with the signal's reason, with `zookeeper-unavailable` if ZooKeeper cannot be reached at the start, and with
@@ -88,7 +91,7 @@ export async function* followDespiteErrors(
 class ConfigurationWatcher {
   readonly #context: SessionSource;
   readonly #range: KeyRange;
-  readonly #reader: ConfigurationReader;
+  #reader: ConfigurationReader;
   /** The most recently opened session. */
   #session: ZooKeeperSession | undefined;
   #watching: readonly Promise<void>[] = [];
@@ -96,6 +99,9 @@ class ConfigurationWatcher {
   #pendingWatches = 2;
   /** Names of the keys and folders that were written since the last read. */
   #touched = new Set<string>();
+  /** The nodes that a read or the watch had no permission for, since the watch has last started. */
+  readonly #denied = new Set<string>();
+  readonly #denials = new Notifier();
   #hasChanged = true;
   #changedAtMs = 0;
   readonly #notifier = new Notifier();
@@ -111,14 +117,15 @@ class ConfigurationWatcher {
     const { root, prefix } = this.#range;
     const { signal, onConnection } = this.#context;
     const onStart = (): void => {
-      this.#pendingWatches -= 1;
+      this.#pendingWatches = Math.max(this.#pendingWatches - 1, 0);
+      // An earlier watch may have missed changes, so all keys are read.
+      this.#reader = new ConfigurationReader(this.#range, signal);
       this.#recordChange();
     };
     const context = { open: () => this.#open(), signal, onStart };
     // Every change by zkd updates the state znode. Only this watch reports the connection state, to avoid duplicates.
     const state = watchTree({ path: statePath(root), recursive: false }, { ...context, onConnection });
     const shouldWatch = (path: string): boolean => isRelevantToPrefix(keyOfPath(root, path), prefix);
-    const nodes = watchTree({ path: root, recursive: true, shouldWatch }, context);
     const follow = async (events: AsyncIterable<ZnodeEvent>, onPath: (path: string) => void): Promise<void> => {
       for await (const { path } of events) {
         onPath(path);
@@ -129,8 +136,44 @@ class ConfigurationWatcher {
       const name = keyOfPath(root, path);
       if (name !== undefined) this.#touched.add(name);
     };
-    this.#watching = [follow(state, () => undefined), follow(nodes, onNode)];
+    const onDenied = (path: string): void => this.#recordDenial(path);
+    // A watch leaves out the nodes that it could not read, so it starts again when one of them becomes readable.
+    const followNodes = async (): Promise<never> => {
+      for (;;) {
+        const outdated = new AbortController();
+        const current = { ...context, onDenied, signal: AbortSignal.any([signal, outdated.signal]) };
+        const following = follow(watchTree({ path: root, recursive: true, shouldWatch }, current), onNode);
+        try {
+          await Promise.race([following, this.#waitForAccess(current.signal)]);
+        } finally {
+          outdated.abort();
+          await Promise.allSettled([following]);
+        }
+      }
+    };
+    this.#watching = [follow(state, () => undefined), followNodes()];
     await Promise.all(this.#watching);
+  }
+
+  /** Resolves when an unreadable node has become readable or is gone. This polls, because a new ACL fires no watch. */
+  async #waitForAccess(signal: AbortSignal): Promise<void> {
+    const isAccessible = async (path: string): Promise<boolean> => {
+      try {
+        await this.#session?.get(path);
+        return true;
+      } catch (error) {
+        logIgnoredError('The watch reports a lost connection, and the next check repeats this one', error);
+        return hasReason(error, 'no-node');
+      }
+    };
+    for (;;) {
+      while (this.#denied.size === 0) await unlessAborted(this.#denials.next(), signal);
+      await systemClock.sleep(ACCESS_CHECK_INTERVAL_MS, signal);
+      const results = await Promise.all([...this.#denied].map(isAccessible));
+      if (!results.includes(true)) continue;
+      this.#denied.clear();
+      return;
+    }
   }
 
   /** Resolves when the sessions are closed after an abort. */
@@ -159,12 +202,14 @@ class ConfigurationWatcher {
   /** Reads the configuration, retrying while ZooKeeper is unavailable. */
   read(): Promise<Configuration> {
     const isOutage = (error: unknown): boolean => isUnavailable(error) || hasReason(error, 'closed');
-    return retryDuringOutage({ signal: this.#context.signal, isOutage }, () => {
+    return retryDuringOutage({ signal: this.#context.signal, isOutage }, async () => {
       const touched = this.#touched;
       this.#touched = new Set();
       this.#hasChanged = false;
       if (!this.#session) throw new TypeError('The configuration is read before it is watched');
-      return this.#reader.read(this.#session, touched);
+      const configuration = await this.#reader.read(this.#session, touched);
+      for (const path of configuration.denied) this.#recordDenial(path);
+      return configuration;
     });
   }
 
@@ -179,6 +224,11 @@ class ConfigurationWatcher {
     const session = await retryDuringOutage({ signal, isOutage }, open);
     this.#session = session;
     return session;
+  }
+
+  #recordDenial(path: string): void {
+    this.#denied.add(path);
+    this.#denials.notify();
   }
 
   #recordChange(): void {

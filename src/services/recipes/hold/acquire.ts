@@ -11,6 +11,7 @@ import {
   checkPath,
   joinPath,
   LAST_SEQUENCE,
+  listChildNames,
   nodeName,
   parentPath,
   type ZooKeeperSession,
@@ -24,6 +25,7 @@ import {
   type ContenderKind,
   type QueueKind,
 } from './contender-kind.js';
+import { DeclaredPermits } from './declared-permits.js';
 import { rejectOtherRecipes } from './other-recipes.js';
 import { nodeRemovedError } from './keep-lock.js';
 import { QueueClient, type QueueWait } from './queue-client.js';
@@ -42,6 +44,8 @@ export interface AcquireRequest {
   readonly signal: AbortSignal;
   /** Called when the contender has to wait, and again whenever its position changes. */
   readonly onWait: (wait: QueueWait) => void;
+  /** Called once if a holder or an earlier waiter of a semaphore has declared fewer permits, which then apply. */
+  readonly onFewerPermits?: (permits: number) => void;
   /** Called if the contender gives up, and the server does not confirm that it has left the queue. */
   readonly onUnconfirmedLeave?: () => void;
 }
@@ -144,12 +148,15 @@ async function awaitGrant(queue: QueueClient, node: string, { kind, names, onWai
  * Waits for a lease of a semaphore, and returns the lease's node. Contenders first queue below the child znode `locks`,
  * and only the first one in that queue waits for a free lease. The queue only makes the order fair. It is not needed to
  * enforce the limit, because a lease is granted only if fewer than `permits` older leases exist. So a contender that
- * times out in the queue still takes a lease if one is free.
+ * times out in the queue still takes a lease if one is free. The lowest number of permits applies that this contender,
+ * an older lease or an earlier waiter has declared.
  */
 async function joinLeaseQueue(queue: QueueClient, request: AcquireRequest, permits: number): Promise<string> {
   const { path, contender, data, onWait } = request;
   const leases = joinPath(path, 'leases');
-  const queueNode = await awaitTurn(queue, request, leases);
+  const { node: queueNode, ahead } = await awaitTurn(queue, request, leases);
+  const declared = new DeclaredPermits(queue);
+  let hasReported = false;
   const node = await queue.enter(leases, createNamePrefix('lease'), data);
   // Check for other recipes again now that the lease exists, because others recognize this contender only by its lease.
   await rejectOtherRecipes(queue, path, contender);
@@ -158,8 +165,13 @@ async function joinLeaseQueue(queue: QueueClient, request: AcquireRequest, permi
     if (!children.includes(nodeName(node))) throw nodeRemovedError(node);
     await checkSequenceNumber(queue, node, { kind: 'lease', names: children });
     const before = blockersOf('lease', nodeName(node), children).map((name) => joinPath(leases, name));
-    if (before.length < permits) break;
-    const wait = { holder: before[0] ?? leases, before };
+    const limit = Math.min(permits, await declared.lowestOf([...before, ...ahead]));
+    if (limit < permits && !hasReported) {
+      hasReported = true;
+      request.onFewerPermits?.(limit);
+    }
+    if (before.length < limit) break;
+    const wait = { holder: before[0] ?? leases, before, permits: limit };
     onWait(wait);
     await queue.awaitWatch(watch, wait);
   }
@@ -167,21 +179,29 @@ async function joinLeaseQueue(queue: QueueClient, request: AcquireRequest, permi
   return node;
 }
 
-/** Queues below a semaphore's `locks` znode until the contender is first or times out. Returns the contender's node. */
+/**
+ * Queues below a semaphore's `locks` znode until the contender is first or times out. Returns the contender's node, and
+ * those of the waiters that are still ahead of it.
+ */
 async function awaitTurn(
   queue: QueueClient,
   { path, data, waitMs, onWait }: AcquireRequest,
   leases: string,
-): Promise<string> {
+): Promise<{ readonly node: string; readonly ahead: readonly string[] }> {
   const locks = joinPath(path, 'locks');
   const node = await queue.enter(locks, createNamePrefix('mutex'), data);
   const { children: names } = await queue.retry(() => queue.session.children(locks));
   await checkSequenceNumber(queue, node, { kind: 'mutex', names, nextParent: leases });
-  if (waitMs === 0) return node;
+  const ahead = blockersOf('mutex', nodeName(node), names).map((name) => joinPath(locks, name));
+  if (waitMs === 0) return { node, ahead };
+  const leaseNames = ahead.length === 0 ? [] : await queue.retry(() => listChildNames(queue.session, leases));
+  const oldest = oldestContenderOf('lease', leaseNames);
+  const lease = oldest === undefined ? undefined : joinPath(leases, oldest);
   try {
-    await awaitGrant(queue, node, { kind: 'mutex', names, onWait });
+    await awaitGrant(queue, node, { kind: 'mutex', names, onWait: (wait) => onWait({ ...wait, lease }) });
+    return { node, ahead: [] };
   } catch (error) {
     if (!hasReason(error, 'held')) throw error;
+    return { node, ahead };
   }
-  return node;
 }

@@ -1,4 +1,7 @@
 /** Runs a command in its own process group, or in the foreground of the terminal if there is one. */
+import { constants } from 'node:os';
+import { BackgroundProcesses, type BackgroundListener } from '../../../runtime/process/background-processes.js';
+import { isShutdownSignal } from '../../../runtime/process/forward-signals.js';
 import {
   runsAsOtherUser,
   selectOtherUserProcesses,
@@ -16,6 +19,13 @@ import type { GuardedWork, StartedWork } from './guarded-work.js';
  */
 const SHORT_RUN_MS = 2000;
 
+interface BackgroundOptions extends Pick<BackgroundListener, 'onKill'> {
+  /** The time between SIGTERM and SIGKILL if a signal arrives during the wait for the processes. */
+  readonly graceMs: number;
+  /** `isCancelled` means that a signal has ended the command, and that the processes have been asked to end, too. */
+  readonly onWait: (processes: readonly ProcessInfo[], isCancelled: boolean) => void;
+}
+
 export interface CommandRequest {
   readonly command: readonly [string, ...string[]];
   readonly env: NodeJS.ProcessEnv;
@@ -23,6 +33,8 @@ export interface CommandRequest {
   readonly hasOwnGroup: boolean;
   /** The tree of processes that are stopped together with the command. By default, the command gets a new tree. */
   readonly tree?: ProcessTree;
+  /** If this is set, the command's background processes keep the lock. */
+  readonly background?: BackgroundOptions;
 }
 
 export function createCommandWork({
@@ -30,18 +42,27 @@ export function createCommandWork({
   env,
   hasOwnGroup,
   tree = new ProcessTree(),
+  background,
 }: CommandRequest): GuardedWork {
   return {
     target: { kind: 'process', hasOwnGroup, mark: tree.mark },
     tree,
     async prepare() {
-      if (!hasOwnGroup) tree.recordSharedGroup();
+      if (hasOwnGroup) return;
+      tree.recordSharedGroup();
+      if (background) tree.recordExclusiveGroup();
     },
-    start: async (variables) => startCommand({ command, env: { ...env, ...variables }, hasOwnGroup, tree }),
+    start: async (variables) => startCommand({ command, env: { ...env, ...variables }, hasOwnGroup, tree, background }),
   };
 }
 
-function startCommand({ command, env, hasOwnGroup, tree }: Required<CommandRequest>): StartedWork {
+function startCommand({
+  command,
+  env,
+  hasOwnGroup,
+  tree,
+  background,
+}: CommandRequest & { readonly tree: ProcessTree }): StartedWork {
   const startedAt = performance.now();
   const { process: child, end } = startChild({
     command,
@@ -58,7 +79,7 @@ function startCommand({ command, env, hasOwnGroup, tree }: Required<CommandReque
   };
   /** The processes of other users that were seen so far. They are kept in case a later process listing fails. */
   const seen = new Map<number, OtherUserProcess>();
-  return {
+  const started: StartedWork = {
     pid,
     end,
     signal(name, { isForwarded } = { isForwarded: false }) {
@@ -79,4 +100,53 @@ function startCommand({ command, env, hasOwnGroup, tree }: Required<CommandReque
     },
     leavesProcesses: () => listMembers().length > 0,
   };
+  if (!background || pid === undefined) return started;
+  const processes = new BackgroundProcesses({ pid, hasOwnGroup }, () => ({
+    members: listMembers(),
+    uncertain: tree.unassignedOrphans,
+  }));
+  return withBackground(started, processes, background);
+}
+
+/** Extends a command's work to its background processes. */
+function withBackground(
+  command: StartedWork,
+  processes: BackgroundProcesses,
+  { graceMs, onWait, onKill }: BackgroundOptions,
+): StartedWork {
+  const received = new Set<NodeJS.Signals>();
+  let isWaiting = false;
+  const stop = (): boolean => {
+    processes.killAfter(graceMs);
+    // A shell's background processes ignore SIGINT and SIGQUIT, and those of nohup ignore SIGHUP.
+    return processes.signal('SIGTERM');
+  };
+  return {
+    ...command,
+    waitForBackground({ exitCode }) {
+      isWaiting = true;
+      const causes = [...received].filter((signal) => hasCancelled(signal, exitCode));
+      const isCancelled = causes.length > 0;
+      // Like a command that is slow to end, they get no deadline: the real program often runs below a wrapper script.
+      if (isCancelled) processes.terminateUnreached(causes);
+      return processes.wait({ onWait: (awaited) => onWait(awaited, isCancelled), onKill });
+    },
+    signal(name, options) {
+      if (isWaiting) return isShutdownSignal(name) ? stop() : processes.signal(name);
+      received.add(name);
+      return command.signal(name, options);
+    },
+    async kill() {
+      await command.kill();
+      processes.abandon();
+    },
+    leavesProcesses: () => processes.hasLeftovers,
+  };
+}
+
+/** Whether the signal has ended the command. Many programs survive SIGHUP or Ctrl-C, and exit much later. */
+function hasCancelled(signal: NodeJS.Signals, exitCode: number): boolean {
+  if (signal === 'SIGTERM') return true;
+  if (signal === 'SIGHUP') return exitCode === 128 + constants.signals.SIGHUP;
+  return isShutdownSignal(signal) && exitCode !== 0;
 }

@@ -1,5 +1,5 @@
 /** Runs a container while a lock is held, so that containers can fail over between engines. */
-import { isUp, type ContainerDetails, type Engine } from '../../../engine/index.js';
+import { isUp, type ContainerDetails, type Engine, type EngineEvent } from '../../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../../errors.js';
 import { listContainerProcesses, killContainerProcesses } from '../../../runtime/process/container-processes.js';
 import { isShutdownSignal } from '../../../runtime/process/forward-signals.js';
@@ -128,28 +128,53 @@ export function createContainerWork(request: ContainerRequest): GuardedWork {
       };
       await waitAtMost(ENGINE_WAIT_MS, remove().catch(ignoreError('The next leader removes the record of this term')));
     },
-    async start() {
-      const finished = new AbortController();
-      // Subscribe to events first, because a container with --rm is removed before its exit code can be queried.
-      const events = engine.events({ labels: {}, signal: finished.signal });
-      try {
-        await engine.startContainer(container.id);
-      } catch (error) {
-        finished.abort();
-        // The container may have started even though the response was lost.
-        await killContainer(engine, container.id);
+    start: () =>
+      startContainerWork({ engine, id: container.id, tree, term }).catch((error: unknown) => {
         if (!hasCode(error, 'engine-unavailable')) throw error;
-        return failedToStart(messageOf(error));
-      }
-      return trackContainer(request, term, waitForExitCode(events, container.id), finished);
-    },
+        // This ends the leadership term. The next term waits for the engine.
+        return failedToStart(126, messageOf(error));
+      }),
   };
 }
 
-/** Returns work that has already failed, which ends this leadership term. The next term waits for the engine. */
-const failedToStart = (startError: string): StartedWork => ({
+interface ContainerRun extends Pick<ContainerRequest, 'engine' | 'tree'> {
+  readonly id: string;
+  /** The record of the leader's term, if other candidates may start the same container. */
+  readonly term?: string;
+  /** When the container was created, if it has never run. Its exit is then noticed however soon it comes. */
+  readonly createdAt?: string;
+  /** Called when the kernel kills a process of the container for a lack of memory. */
+  readonly onOutOfMemory?: () => void;
+}
+
+/** Starts a container, and returns its handle. If that fails, the container is not left running. */
+export async function startContainerWork(run: ContainerRun): Promise<StartedWork> {
+  const { engine, id, createdAt } = run;
+  const finished = new AbortController();
+  // Subscribe to events first, because a container with --rm is removed before its exit code can be queried.
+  const events = engine.events({ labels: {}, signal: finished.signal, since: createdAt });
+  try {
+    await engine.startContainer(id);
+  } catch (error) {
+    finished.abort();
+    // The container may have started even though the response was lost.
+    await killContainer(engine, id);
+    throw error;
+  }
+  return trackContainer(run, waitForExitCode(reportOutOfMemory(events, run), id), finished);
+}
+
+async function* reportOutOfMemory(events: AsyncIterable<EngineEvent>, run: ContainerRun): AsyncIterable<EngineEvent> {
+  for await (const event of events) {
+    if (event.action === 'oom' && event.id === run.id) run.onOutOfMemory?.();
+    yield event;
+  }
+}
+
+/** Returns work that has already failed. */
+export const failedToStart = (exitCode: number, startError: string): StartedWork => ({
   pid: undefined,
-  end: Promise.resolve({ exitCode: 126, startError }),
+  end: Promise.resolve({ exitCode, startError }),
   signal: () => true,
   kill: () => Promise.resolve(),
   otherUserProcesses: () => [],
@@ -161,12 +186,10 @@ const failedToStart = (startError: string): StartedWork => ({
  * or with undefined if the event stream ends first.
  */
 function trackContainer(
-  { engine, container, tree }: ContainerRequest,
-  term: string,
+  { engine, id, tree, term }: ContainerRun,
   reportedExitCode: Promise<number | undefined>,
   finished: AbortController,
 ): StartedWork {
-  const { id } = container;
   const isLocal = listContainerProcesses(id).length > 0;
   const waitForExit = async (): Promise<ChildExit> => {
     const sources = [readExitCode(engine, id, reportedExitCode, finished.signal)];
@@ -180,7 +203,7 @@ function trackContainer(
     hasExited = exitCode !== undefined;
   }, ignoreError('The records of the terms also show whether the run is over'));
   const isOver = async (): Promise<boolean> => {
-    const isRecordedAsOver = !hasExited && (await isRunOver(engine, id, term));
+    const isRecordedAsOver = !hasExited && term !== undefined && (await isRunOver(engine, id, term));
     // After a pause of this process, the event of the exit is read during that query.
     return isRecordedAsOver || hasExited;
   };

@@ -88,7 +88,3 @@ function numberOf(name: string, marker: string): string | undefined {
   const number = name.slice(markerIndex + marker.length);
   return markerIndex !== -1 && NUMBER_PATTERN.test(number) ? number : undefined;
 }
-
-/** Returns the names that belong to leases of a semaphore. */
-export const leasesOf = (names: readonly string[]): string[] =>
-  names.filter((name) => numberOf(name, LEASE_MARKER) !== undefined);

@@ -29,6 +29,10 @@ export interface QueueWait {
   readonly holder: string;
   /** Full paths of the contenders that have to leave first. */
   readonly before: readonly string[];
+  /** In the wait for a lease of a semaphore: the wait ends when fewer than this many of `before` are left. */
+  readonly permits?: number;
+  /** In the queue of a semaphore, where `holder` is only the first waiter: the oldest lease, if there is one. */
+  readonly lease?: string;
 }
 
 export class QueueClient {

@@ -7,9 +7,10 @@ import { elapsedMs, currentTimestamp } from '../../../runtime/timestamp.js';
 import { isShutdownSignal, forwardSignals, type ShutdownSignal } from '../../../runtime/process/forward-signals.js';
 import type { ChildExit } from '../../../runtime/process/run-child.js';
 import type { Watchdog } from '../../../runtime/watchdog/watchdog-client.js';
+import type { WatchedTarget } from '../../../runtime/watchdog/watchdog-messages.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { AcquiredLock } from './acquire.js';
-import type { GuardedWork, StartedWork } from './guarded-work.js';
+import type { GuardedWork, HolderVariables, StartedWork } from './guarded-work.js';
 import type { HoldRules } from './hold-rules.js';
 import { keepLock, type HeldLock, type HeldLockEvents } from './keep-lock.js';
 import { markHandled } from '../../../runtime/ignore-error.js';
@@ -36,6 +37,8 @@ export interface GuardedRunRequest extends Pick<HeldLockEvents, 'readTicks'> {
   readonly onSignalDenied: (signal: NodeJS.Signals) => void;
   /** Called if the first terminating signal is SIGHUP. */
   readonly onHangUp: () => void;
+  /** Called if signals have made this process kill the work. */
+  readonly onKill?: () => void;
 }
 
 type Loss = LossReason | 'unguarded';
@@ -91,7 +94,7 @@ export async function runWhileHolding(request: GuardedRunRequest): Promise<RunOu
 }
 
 /** Forwards signals to the work. A signal that arrives before the work starts is delivered right after the start. */
-class SignalForwarder {
+export class SignalForwarder {
   last: ShutdownSignal | null = null;
   #started: StartedWork | undefined;
   readonly #signals = forwardSignals((signal) => {
@@ -103,7 +106,7 @@ class SignalForwarder {
     return isDelivered;
   });
 
-  constructor(readonly listener: Pick<GuardedRunRequest, 'onSignalDenied' | 'onHangUp'>) {}
+  constructor(readonly listener: Pick<GuardedRunRequest, 'onSignalDenied' | 'onHangUp' | 'onKill'>) {}
 
   /**
    * Starts to forward signals. The promise rejects if repeated signals should kill the work, but zkd cannot kill it.
@@ -115,6 +118,7 @@ class SignalForwarder {
     return this.#signals.exhausted.catch(async (error: unknown) => {
       await started.kill();
       if (isUnstoppable(started)) throw error;
+      this.listener.onKill?.();
       return new Promise(() => undefined);
     });
   }
@@ -143,10 +147,15 @@ async function startAndSupervise(request: GuardedRunRequest, forwarder: SignalFo
     const token = fencingToken(lock.czxid);
     const { target, tree } = work;
     watchdog.onFindings((findings) => tree.remember(findings));
-    watchdog.send({ kind: 'guard', target, findings: tree.findings, rules: lock.rules, proof: lock.proof });
-    await prepareUnlessLost((signal) => request.prepare(signal).then(() => work.prepare?.(session, acquired)), lock);
+    const guard = (watched: WatchedTarget): void =>
+      watchdog.send({ kind: 'guard', target: watched, findings: tree.findings, rules: lock.rules, proof: lock.proof });
+    if (target) guard(target);
+    const variables = holderVariables(session, acquired, token);
+    const prepareWork = async (): Promise<void> => work.prepare?.(session, acquired, variables);
+    await prepareUnlessLost((signal) => request.prepare(signal).then(prepareWork), lock);
     if (!lock.isHeld()) return { ...NOT_STARTED, loss: await lock.lost, forwardedSignal: forwarder.last };
-    const started = await work.start(holderVariables(session, acquired, token));
+    if (!target && work.target) guard(work.target);
+    const started = await work.start(variables);
     const killFailure = forwarder.start(started);
     if (started.pid !== undefined) watchdog.send({ kind: 'started', pid: started.pid, sharedGroup: tree.sharedGroup });
     request.onStart();
@@ -179,11 +188,7 @@ async function prepareUnlessLost(prepare: (signal: AbortSignal) => Promise<void>
 }
 
 /** Returns the environment variables that describe the lock to the work. */
-function holderVariables(
-  session: ZooKeeperSession,
-  { path, node }: AcquiredLock,
-  token: string,
-): Record<string, string> {
+function holderVariables(session: ZooKeeperSession, { path, node }: AcquiredLock, token: string): HolderVariables {
   return { ZKD_LOCK_PATH: path, ZKD_LOCK_NODE: node, ZKD_SESSION: session.id, ZKD_FENCING_TOKEN: token };
 }
 
@@ -211,7 +216,13 @@ async function supervise(
       if (!started.signal('SIGTERM')) request.onSignalDenied('SIGTERM');
     });
   }
-  let loss = await Promise.race([started.end.then(() => null), waitForLoss(request, lock)]);
+  const lost = waitForLoss(request, lock);
+  let ended: Promise<unknown> = started.end;
+  let loss = await Promise.race([ended.then(() => null), lost]);
+  if (loss === null && started.waitForBackground) {
+    ended = started.waitForBackground(await started.end);
+    loss = await Promise.race([lost, ended.then(() => null)]);
+  }
   // The watchdog may have killed the work while this process was paused. The end of the work and the loss of the lock
   // are then noticed at the same time, and the loss takes precedence.
   if (loss === null && !lock.isHeld()) loss = await Promise.race([lock.lost, Promise.resolve('unproven' as const)]);
@@ -219,7 +230,7 @@ async function supervise(
     const leavesProcesses = (): boolean => started.leavesProcesses();
     return { ...(await started.end), loss, wasRevoked, survivors: [], uncertainty: null, leavesProcesses };
   }
-  await stopByDeadline(loss, request, lock, started);
+  await stopByDeadline(loss, request, lock, { ...started, ended });
   const exit = isUnstoppable(started) ? { exitCode: 0, startError: null } : await started.end;
   const { tree } = request.work;
   // Listing the processes failed during the kill. Kill again, because a second listing may find the missed processes.
@@ -242,15 +253,15 @@ async function stopByDeadline(
   loss: Loss,
   { watchdog }: GuardedRunRequest,
   lock: HeldLock,
-  started: StartedWork,
+  work: Pick<StartedWork, 'kill'> & { readonly ended: Promise<unknown> },
 ): Promise<void> {
   // Another contender may have the lock already, so there is no grace period.
   if (loss !== 'unproven') watchdog.send({ kind: 'end', graceMs: 0 });
   const remainingMs = loss === 'unproven' ? lock.rules.validMs - elapsedMs(lock.proof, currentTimestamp()) : 0;
   const finished = new AbortController();
   const deadline = markHandled(sleep(Math.max(0, remainingMs), undefined, { signal: finished.signal }));
-  await Promise.race([started.end, deadline]);
+  await Promise.race([work.ended, deadline]);
   finished.abort();
   // Even if the work has ended, processes that it started may be left.
-  await started.kill();
+  await work.kill();
 }

@@ -19,8 +19,8 @@ interface RunWithLockOptions {
   readonly atLeastMs?: number;
   readonly isRevocable?: boolean;
   readonly suspendSignal?: NodeJS.Signals;
-  /** The warning to print if the work has ended, but processes that it started are still running. */
-  readonly leftoverWarning?: string;
+  /** The warning to print if the work has ended, but processes that it started are still running. Null prints none. */
+  readonly leftoverWarning?: string | null;
   /** Whether more work follows under this lock. Otherwise the lock is released after the work. */
   readonly keepsLock?: boolean;
 }
@@ -48,7 +48,7 @@ export async function runWithLock(
     isRevocable,
     async prepare(signal) {
       if (atLeastMs === undefined) return;
-      await startMinimumHold(session, path, declareSelf(holder.env, undefined, atLeastMs), signal);
+      await startMinimumHold(session, path, declareSelf(holder.env, { atLeastMs }), signal);
       heldUntil = performance.now() + atLeastMs;
     },
     onStart() {
@@ -88,7 +88,7 @@ function createWarningCallbacks(
   holder: HolderContext,
   path: string,
   { workName, suspendSignal }: RunWithLockOptions,
-): Pick<GuardedRunRequest, 'onSuspend' | 'onOtherUserProcesses' | 'onSignalDenied' | 'onHangUp'> {
+): Pick<GuardedRunRequest, 'onSuspend' | 'onOtherUserProcesses' | 'onSignalDenied' | 'onHangUp' | 'onKill'> {
   return {
     onSuspend: (started) => {
       holder.warn(`ZooKeeper is not confirming the session: "${path}" will be lost if this continues`);
@@ -99,6 +99,7 @@ function createWarningCallbacks(
         `zkd has no permission to signal ${describeOtherUserProcesses(processes)}, and cannot stop it if "${path}" is lost: start zkd as ${processes[0]?.user}`,
       ),
     onSignalDenied: (signal) => holder.warn(`${signal} cannot be forwarded: ${workName} runs as another user`),
+    onKill: () => holder.warn(`Sent SIGKILL to what was left of ${workName}, because signals did not end it`),
     // Node resets ignored signals at its start, so zkd cannot tell whether it runs under nohup.
     onHangUp: () =>
       holder.warn(`Received SIGHUP, which ${workName} also gets: to outlive a terminal, use setsid instead of nohup`),
@@ -110,6 +111,7 @@ function warnAboutLeftoverProcesses(
   outcome: RunOutcome,
   { work, workName, leftoverWarning = LEFTOVER_WARNING }: RunWithLockOptions,
 ): void {
+  if (leftoverWarning === null) return;
   if (outcome.leavesProcesses()) holder.warn(leftoverWarning);
   else if (outcome.loss === null && work.tree.listError !== null)
     holder.warn(`zkd cannot check whether ${workName} has left processes running: ${work.tree.listError}`);

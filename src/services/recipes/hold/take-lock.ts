@@ -8,15 +8,15 @@ import { declareSelf } from '../../../servers/sessions/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { describeMinimumHold, type MinimumHold } from '../inspect/contender.js';
 import { describeHolder } from '../inspect/describe-holder.js';
-import { describeParentHolder, includesParentNode } from '../inspect/parent-holder.js';
+import { describeParentHolder, findOuterSession, includesParentNode } from '../inspect/parent-holder.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
-import { acquire, type AcquiredLock, type AcquireRequest } from './acquire.js';
+import { acquire, type AcquireRequest } from './acquire.js';
 import type { ContenderKind } from './contender-kind.js';
 import { computeHoldRules } from './hold-rules.js';
 import { lockReportFields, type HolderContext, type LockGrant } from './holder-context.js';
 import { awaitMinimumHold } from './minimum-hold.js';
 import { startEnsembleCheck } from './ensemble-check.js';
-import { findOtherPermits } from './other-permits.js';
+import { describePersistentHolder, findPersistentHolder, persistentHolderError } from './persistent-holder.js';
 import type { QueueWait } from './queue-client.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
@@ -28,6 +28,8 @@ export interface LockRequest {
   /** How long to wait for the lock, or null for no limit. */
   readonly waitMs: number | null;
   readonly graceMs?: number;
+  /** The name of the container that will run under the lock. */
+  readonly jobContainer?: string;
 }
 
 /**
@@ -85,7 +87,7 @@ function isConnectedSince({ state, connectedAt }: ZooKeeperSession, time: number
 async function acquireInSession(
   holder: HolderContext,
   { session, connection }: ConnectedSession,
-  { path, contender, waitMs, graceMs }: LockRequest,
+  { path, contender, waitMs, graceMs, jobContainer }: LockRequest,
   attempt: Pick<AcquireRequest, 'waitMs' | 'onUnconfirmedLeave'>,
 ): Promise<LockGrant & { readonly queuedAt: number }> {
   let queuedAt: number | undefined;
@@ -105,18 +107,23 @@ async function acquireInSession(
     const acquiring = acquire(session, {
       path,
       contender,
-      data: declareSelf(holder.env, contender.kind === 'semaphore' ? contender.permits : undefined),
+      data: declareSelf(holder.env, {
+        permits: contender.kind === 'semaphore' ? contender.permits : undefined,
+        outerSession: findOuterSession(holder.env),
+        jobContainer,
+      }),
       ...attempt,
       signal: AbortSignal.any([holder.interruption(), invalidRules.signal]),
       onWait(wait) {
         queuedAt ??= performance.now();
         waitReporter.onWait(wait);
       },
+      onFewerPermits: (permits) =>
+        holder.info(`Another client of "${path}" uses ${String(cmd`--permits ${permits}`)}: that lower number applies`),
     });
     const [acquired, rules] = await Promise.all([acquiring, pendingRules]);
     await requireOneEnsemble(session, acquired);
     holder.report.failureFields = { ...lockReportFields(acquired), heldMs: 0, token: null };
-    if (contender.kind === 'semaphore') await comparePermits(holder, session, acquired, contender.permits);
     return { session, acquired, rules, readTicks, queuedAt: queuedAt ?? performance.now() };
   } catch (error) {
     if (hasReason(error, 'held')) throw await waitReporter.addHolderToError(error as ZkdError);
@@ -125,21 +132,6 @@ async function acquireInSession(
     waitReporter.stop();
     ensembleProbes.abort();
   }
-}
-
-async function comparePermits(
-  holder: HolderContext,
-  session: ZooKeeperSession,
-  { path, node }: AcquiredLock,
-  permits: number,
-): Promise<void> {
-  const otherPermits = await findOtherPermits(session, node, permits).catch(
-    ignoreError('The permits of other holders are only needed for a warning'),
-  );
-  if (otherPermits !== undefined)
-    holder.warn(
-      `Another holder of "${path}" uses ${String(cmd`--permits ${otherPermits}`)}, not ${permits}: up to ${Math.max(otherPermits, permits)} can hold it at once`,
-    );
 }
 
 /** Reports the lock holder once, and then periodically the number of contenders ahead. */
@@ -151,6 +143,7 @@ function createWaitReporter(
 ) {
   let lastWait: QueueWait | undefined;
   let holderDescription: Promise<string> | undefined;
+  let persistentHolder: Promise<string | undefined> | undefined;
   let isStopped = false;
   let hasReportedParent = false;
   let lastStatus: string | undefined;
@@ -163,16 +156,24 @@ function createWaitReporter(
     lastStatus = status;
     holder.info(`Still waiting for "${path}": ${status}`);
   }, PROGRESS_INTERVAL_MS);
+  const findPersistent = (wait: QueueWait): Promise<string | undefined> =>
+    findPersistentHolder(session, wait).catch(ignoreError('The holder counts as a real one'));
+  const checkHolder = async (wait: QueueWait): Promise<string | undefined> => {
+    const node = await findPersistent(wait);
+    if (node !== undefined && canWait && !isStopped) holder.warn(describePersistentHolder(path, node));
+    return node;
+  };
   return {
     onWait: (wait: QueueWait): void => {
       const isFirst = lastWait === undefined;
+      if (!isElection && wait.holder !== lastWait?.holder) persistentHolder = checkHolder(wait);
       lastWait = wait;
       if (canWait && !hasReportedParent && includesParentNode([wait.holder, ...wait.before], holder.env)) {
         hasReportedParent = true;
         holder.warn(describeParentHolder(path));
       }
       if (!isFirst) return;
-      holderDescription = describeHolder(session, wait.holder).catch(
+      holderDescription = describeHolder(session, wait.lease ?? wait.holder).catch(
         ignoreError('The holder is only described in messages', { fallback: 'another process' }),
       );
       void holderDescription.then((description) => {
@@ -183,7 +184,11 @@ function createWaitReporter(
       });
     },
     addHolderToError: async (error: ZkdError): Promise<ZkdError> => {
-      const description = await holderDescription;
+      const [firstDescription, earlierNode] = await Promise.all([holderDescription, persistentHolder]);
+      // A waiter watches only the contender before it, so it does not notice if the persistent znode is removed.
+      const persistentNode = earlierNode !== undefined && lastWait ? await findPersistent(lastWait) : undefined;
+      const description = earlierNode === undefined ? firstDescription : 'another process';
+      if (persistentNode !== undefined) return persistentHolderError(path, persistentNode);
       if (description === undefined) return error;
       return error.with({
         message: `"${path}" is held by ${description}${canWait ? ', and the wait timed out' : ''}`,

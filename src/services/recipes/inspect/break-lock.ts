@@ -50,7 +50,12 @@ export function assessHolder(
   if (connection) return alive(`its session is connected, from ${connection.address}`);
   const newerFormatError = newerDeclarationError(holder.node, Buffer.from(holder.data ?? ''));
   if (newerFormatError) return { ...alive(newerFormatError.message), isReadable: false };
-  if (declared?.container == null) return alive('its znode does not name a container');
+  const job = clients?.containers.find(({ name }) => name === declared?.jobContainer);
+  if (job) return alive(`its container "${job.name}" still exists`);
+  if (declared?.container == null) {
+    if (declared?.jobContainer === undefined) return alive('its znode does not name a container');
+    return alive(`zkd cannot check the process that runs container "${declared.jobContainer}"`);
+  }
   if (!clients) return alive('no container engine was queried');
   const container = clients.containers.find(({ id }) => id === declared.container);
   if (!container) return alive(`container ${declared.container.slice(0, 12)} is not on this engine`);

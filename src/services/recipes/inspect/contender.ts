@@ -80,7 +80,7 @@ export function chooseDisplayName({ data, session, node }: QueuedNode, owner: Ow
   const { pod, container, declared, address } = owner;
   if (pod) return `pod ${pod.namespace}/${pod.name}`;
   if (container) return container.name;
-  const declaredName = declared && formatProcess(declared);
+  const declaredName = declared && (declared.jobContainer ?? formatProcess(declared));
   if (declaredName) return declaredName;
   const ownName = contenderName({ data, owner });
   if (ownName !== null && ownName !== REVOKE_REQUEST) return shortenName(ownName);
@@ -159,8 +159,8 @@ export const describeChanging = (path: string): string => `"${path}" changes han
 export const describeHandover = (path: string): string => `"${path}" is passing to its next holder`;
 
 /** Whether the lock is a semaphore that has waiters, of which none has taken a lease yet. */
-export const isInHandover = ({ holders, waiters }: LockState<QueuedNode>): boolean =>
-  holders.length === 0 && waiters.length > 0;
+export const isInHandover = ({ kind, holders, waiters }: LockState<QueuedNode>): boolean =>
+  kind === 'semaphore' && holders.length === 0 && waiters.length > 0;
 
 /** Explains why a report of an election names no leader. */
 export const describeMissingLeader = ({ path, changing }: ElectionState<QueuedNode>): string =>

@@ -204,10 +204,16 @@ function buildCuratorSemaphore(
   const isChanging = granted.length === 0 && vanished.length > 0;
   if (granted.length + waiting.length === 0 && !isChanging) return undefined;
   const sessionOf = (name: string): string | null => nodes.get(name)?.stat.ephemeralOwner ?? null;
-  // Curator does not store the capacity; zkd writes it to its leases.
-  const permits = leases.flatMap(({ data }) => (data && readPermits(data)) ?? []);
-  const capacity = permits.length === 0 ? null : Math.max(...permits);
-  const entries = buildSemaphoreQueue({ leases: granted, waiting, capacity, sessionOf });
+  // Curator does not store the capacity; zkd writes it to its leases, and follows the lowest number.
+  const lowestPermits = (names: readonly string[]): number | null => {
+    const permits = names.flatMap((name) => readPermits(nodes.get(name)?.data ?? new Uint8Array()) ?? []);
+    return permits.length === 0 ? null : Math.min(...permits);
+  };
+  const limit = lowestPermits(granted.map(({ name }) => name));
+  const entries = buildSemaphoreQueue({ leases: granted, waiting, capacity: limit, sessionOf });
+  // The first waiter has a lease too, but its number does not apply to those that hold one already.
+  const holders = entries.filter(({ position }) => position === 0);
+  const capacity = lowestPermits(holders.map(({ contender }) => contender.name)) ?? limit;
   const queue = entries.map((entry) => toQueuedNode(entry, nodes, { nowMs, mode: 'lease' }));
   const warnings = warningsOf([...granted, ...waiting], queue);
   return {

@@ -1,4 +1,5 @@
 /** Builds the graph of sessions that wait for each other across locks, and finds deadlocks in it. Pure. */
+import { readDeclaration } from '../../../servers/sessions/index.js';
 import type { LockState, QueuedNode } from './contender.js';
 
 export interface WaitEdge {
@@ -22,12 +23,21 @@ export interface OrphanWait {
   readonly lock: string;
 }
 
+/** The wait of a zkd command for another one that runs under its lock, and that is waiting itself. */
+export interface NestedWait {
+  /** The session of the command that has started the other one. */
+  readonly outer: string;
+  readonly inner: string;
+}
+
 export interface WaitGraph {
   readonly edges: readonly WaitEdge[];
   /** Groups of sessions that wait for each other in a cycle. */
   readonly deadlocks: readonly (readonly string[])[];
   /** The waits for persistent znodes; absent if there are none. */
   readonly orphanWaits?: readonly OrphanWait[];
+  /** The waits between nested zkd commands; absent if there are none. */
+  readonly nestedWaits?: readonly NestedWait[];
 }
 
 /** One wait of a session. It ends when all of `sessionIds` release the lock or, if `isAny`, when one of them does. */
@@ -41,7 +51,7 @@ type NameOf<Member> = (contender: Member) => string | null;
 /** The names that the contenders of each session give themselves. */
 type NamesBySession = ReadonlyMap<string, readonly string[]>;
 
-/** A lock at which each of the waiting sessions waits for all holders. */
+/** A lock at which each of the waiting sessions waits for all holders, or for a minimum hold if there are none. */
 export interface ContendedLock {
   readonly lock: string;
   readonly waiters: NamesBySession;
@@ -50,13 +60,14 @@ export interface ContendedLock {
   readonly orphans: readonly string[];
 }
 
-/** Returns the locks at which a session waits for a holder. */
+/** Returns the locks at which a session waits for a holder or a minimum hold. */
 export function listContendedLocks<Member extends QueuedNode>(
   locks: readonly LockState<Member>[],
   nameOf: NameOf<Member> = () => null,
 ): ContendedLock[] {
   return locks
-    .filter(({ holders, waiters }) => holders.length > 0 && waiters.some(({ session }) => session !== null))
+    .filter(({ holders, minimumHold }) => holders.length > 0 || minimumHold !== undefined)
+    .filter(({ waiters }) => waiters.some(({ session }) => session !== null))
     .map(({ path, holders, waiters }) => ({
       lock: path,
       waiters: namesBySession(waiters, nameOf),
@@ -72,10 +83,12 @@ export function buildWaitGraph<Member extends QueuedNode>(
 ): WaitGraph {
   const contended = listContendedLocks(locks, nameOf);
   const orphanWaits = contended.flatMap(orphanWaitsOf);
+  const nestedWaits = listNestedWaits(locks);
   return {
     edges: contended.flatMap(edgesOf),
     deadlocks: findDeadlocks(locks),
     ...(orphanWaits.length > 0 && { orphanWaits }),
+    ...(nestedWaits.length > 0 && { nestedWaits }),
   };
 }
 
@@ -110,9 +123,29 @@ function namesBySession<Member extends QueuedNode>(
 const orphanWaitsOf = ({ lock, waiters, orphans }: ContendedLock): OrphanWait[] =>
   [...waiters.keys()].flatMap((waiter) => orphans.map((node) => ({ waiter, node, lock })));
 
+/** Returns the waits of the lock holders under which a waiter runs, directly or through other holders. */
+function listNestedWaits(locks: readonly LockState<QueuedNode>[]): NestedWait[] {
+  const contenders = locks.flatMap(({ holders, waiters }) => [...holders, ...waiters]);
+  const dataBySession = new Map(contenders.map(({ session, data }) => [session, data]));
+  const waiting = new Set(locks.flatMap(({ waiters }) => waiters.flatMap(({ session }) => session ?? [])));
+  const waits: NestedWait[] = [];
+  // The loop also visits the sessions that it adds.
+  for (const inner of waiting) {
+    const outer = readDeclaration(Buffer.from(dataBySession.get(inner) ?? ''))?.outerSession;
+    if (outer === undefined || outer === inner || !dataBySession.has(outer)) continue;
+    waits.push({ outer, inner });
+    waiting.add(outer);
+  }
+  return waits;
+}
+
 /** Returns the waits of each session for other sessions. */
 function dependenciesOf(locks: readonly LockState<QueuedNode>[]): Map<string, Dependency[]> {
   const dependencies = new Map<string, Dependency[]>();
+  const add = (session: string, dependency: Dependency): void => {
+    dependencies.set(session, [...(dependencies.get(session) ?? []), dependency]);
+  };
+  for (const { outer, inner } of listNestedWaits(locks)) add(outer, { sessionIds: [inner], isAny: false });
   for (const { kind, holders, waiters } of locks) {
     const sessions = new Map([...holders, ...waiters].map(({ node, session }) => [node, session]));
     const holding = new Set(holders.map(({ session }) => session));
@@ -123,7 +156,7 @@ function dependenciesOf(locks: readonly LockState<QueuedNode>[]): Map<string, De
       const awaited = holding.has(session) ? holders.map(({ node }) => node) : waitsFor;
       const sessionIds = awaited.flatMap((node) => sessions.get(node) ?? []).filter((other) => other !== session);
       const isAny = kind === 'semaphore' && awaited.length > 1;
-      dependencies.set(session, [...(dependencies.get(session) ?? []), { sessionIds, isAny }]);
+      add(session, { sessionIds, isAny });
     }
   }
   return dependencies;

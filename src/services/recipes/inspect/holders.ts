@@ -4,6 +4,7 @@ import type { ElectionState, LockState, QueuedNode } from './contender.js';
 import { inspectElection, inspectLock } from './inspect.js';
 import { groupByFamily } from './layouts.js';
 import { parseLookalike } from './lookalikes.js';
+import { MINIMUM_HOLD_NODE } from './minimum-hold-node.js';
 import { buildQueueWithPossibleHolders } from './queue.js';
 import { readNodes, repeatWhileChanging } from './read-lock-znodes.js';
 import { electionStateOf, lockStateOf } from './states.js';
@@ -35,7 +36,8 @@ async function readState(session: ZooKeeperSession, path: string, topic: Topic):
   const [{ children }, stat] = await Promise.all([session.children(path), session.exists(path)]);
   const { groups, others } = groupByFamily(children);
   const mayBeSemaphore = children.includes('leases') || groups.has('kazoo-lease');
-  if (mayBeSemaphore || groups.size === 0 || others.some(parseLookalike)) {
+  const hasMinimumHold = children.includes(MINIMUM_HOLD_NODE);
+  if (mayBeSemaphore || hasMinimumHold || groups.size === 0 || others.some(parseLookalike)) {
     const inspect = topic === 'lock' ? inspectLock : inspectElection;
     return (await inspect(session, path)).state;
   }

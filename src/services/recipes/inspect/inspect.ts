@@ -20,7 +20,7 @@ import {
 import { looksLikeLeader, readLeader, type KnownLeader } from './known-systems.js';
 import { parseContenderName } from './layouts.js';
 import { parseLookalike } from './lookalikes.js';
-import { MINIMUM_HOLD_NODE, readMinimumHold } from './minimum-hold-node.js';
+import { MINIMUM_HOLD_NODE, readMinimumHold, waitsForMinimumHold } from './minimum-hold-node.js';
 import { withCounterWarning } from './number-warnings.js';
 import { readChildren, readLockZnodes } from './read-lock-znodes.js';
 import { textOf, type LockZnode, type LockZnodes } from './lock-znodes.js';
@@ -31,8 +31,11 @@ import { ignoreError } from '../../../runtime/ignore-error.js';
 export type OwnerOf = (session: string | null, declared: DeclaredOwner | null) => Owner;
 
 /** Returns what the owner of a contender has written about itself. */
-export const declarationOf = ({ data }: QueuedNode): DeclaredOwner | null =>
-  data === null ? null : readDeclaration(Buffer.from(data));
+export function declarationOf({ data, position }: QueuedNode): DeclaredOwner | null {
+  const declared = data === null ? null : readDeclaration(Buffer.from(data));
+  // A waiter has not created its container yet, and the holder's may have the same name.
+  return declared?.jobContainer !== undefined && position > 0 ? { ...declared, jobContainer: undefined } : declared;
+}
 
 export function readContenderOwners(lookup: LookupContext, contenders: readonly QueuedNode[]): Promise<OwnerOf> {
   const nodes = contenders.map((contender) => ({ session: contender.session, declared: declarationOf(contender) }));
@@ -74,7 +77,24 @@ export async function inspectLock(
   // Only a mutex can have a minimum hold. The recipe is unknown if the mutex has no contenders.
   const recipe = state.recipe === 'unknown' ? 'curator-mutex' : state.recipe;
   const warnings = [...activeHold.warnings, ...state.warnings];
-  return addCounterWarning({ state: { ...state, ...activeHold, recipe, held: true, warnings }, others }, znodes);
+  const queue = queueBehindMinimumHold(state, znodes);
+  const heldState = { ...state, ...activeHold, ...queue, recipe, held: true, warnings };
+  return addCounterWarning({ state: heldState, others }, znodes);
+}
+
+/** Returns the queue of a lock with an active minimum hold, in which the first contender may be a waiter. */
+function queueBehindMinimumHold(
+  { recipe, holders, waiters }: LockState<QueuedNode>,
+  { children }: LockZnodes,
+): Pick<LockState<QueuedNode>, 'holders' | 'waiters'> {
+  const [first] = holders;
+  const contender = children.find(({ path }) => path === first?.node);
+  const hold = children.find(({ name }) => name === MINIMUM_HOLD_NODE);
+  if (recipe !== 'curator-mutex' || !first || !contender?.data || !hold?.data) return { holders, waiters };
+  const isWaiting = waitsForMinimumHold({ ...contender, data: contender.data }, { ...hold, data: hold.data });
+  if (!isWaiting) return { holders, waiters };
+  const queue = [{ ...first, waitsFor: [hold.path] }, ...waiters];
+  return { holders: holders.slice(1), waiters: queue.map((waiter, index) => ({ ...waiter, position: index + 1 })) };
 }
 
 function addCounterWarning<State extends Pick<LockState, 'warnings'>>(

@@ -19,6 +19,21 @@ export function readMinimumHold(
   return { node, since: stat.mtime, until, declared: readDeclaration(data) };
 }
 
+type Znode = Pick<NodeData, 'data' | 'stat'>;
+
+/**
+ * Whether the first contender in the queue only waits for the minimum hold to end. That is true of every zkd process
+ * except the one that has started the hold. Other clients ignore the hold.
+ */
+export function waitsForMinimumHold(contender: Znode, hold: Znode): boolean {
+  const declared = readDeclaration(contender.data);
+  if (!declared) return false;
+  const starter = readDeclaration(hold.data);
+  const isSameProcess = (['host', 'pid', 'container'] as const).every((key) => declared[key] === starter?.[key]);
+  // A later process can have the same id, especially in a container.
+  return !isSameProcess || BigInt(contender.stat.czxid) > BigInt(hold.stat.mzxid);
+}
+
 /** Removes the minimum hold. Only the lock holder may call this. */
 export async function endMinimumHold(session: ZooKeeperSession, path: string): Promise<void> {
   await unlessMissing(session.delete(joinPath(path, MINIMUM_HOLD_NODE)));

@@ -1,4 +1,5 @@
 /** Reads locks and elections, and adds the owners of their contenders. */
+import { checkChroot } from '../../../servers/connection/index.js';
 import { checkServers, type LookupContext, type Owner } from '../../../servers/sessions/index.js';
 import type { SessionSource } from '../../../zookeeper/index.js';
 import {
@@ -23,7 +24,7 @@ import {
   type OwnerOf,
 } from './inspect.js';
 import { watchHolder } from './watch-holder.js';
-import { hasReason, ZkdError } from '../../../errors.js';
+import { hasReason } from '../../../errors.js';
 
 export interface GraphResult extends WaitGraph {
   /** The owner of each session. */
@@ -60,13 +61,12 @@ export async function reportLocks(lookup: LookupContext, root: string, onVisit?:
   return states.map((state) => addLockOwners(state, ownerOf));
 }
 
-const MISSING_LOCK_ADVICE =
-  'ZooKeeper removes the znode of a free lock. To report such a lock as free, run the same command with --missing-ok';
-
-export async function reportLock(lookup: LookupContext, path: string, { allowsMissing = false } = {}) {
-  const { state, others } = await inspectLock(lookup.session, path).catch((error: unknown) => {
-    if (!(error instanceof ZkdError) || !hasReason(error, 'no-node')) throw error;
-    if (!allowsMissing) throw error.with({ suggestions: [MISSING_LOCK_ADVICE, ...error.suggestions] });
+/** Reports a lock whose znode is missing as free, because ZooKeeper removes that znode at some point. */
+export async function reportLock(lookup: LookupContext, path: string, onMissing: () => void) {
+  const { state, others } = await inspectLock(lookup.session, path).catch(async (error: unknown) => {
+    if (!hasReason(error, 'no-node')) throw error;
+    await checkChroot(lookup);
+    onMissing();
     return { state: unusedLock(path), others: [] };
   });
   const contenders = [state, ...others].flatMap(({ holders, waiters }) => [...holders, ...waiters]);
@@ -83,12 +83,16 @@ export async function reportGraph(lookup: LookupContext, root: string): Promise<
   for (const { path, changing } of withoutHolder)
     lookup.warn(changing ? describeChanging(path) : describeHandover(path));
   const contended = listContendedLocks(locks, contenderName);
-  const graphSessions = new Set(contended.flatMap(({ holders, waiters }) => [...holders.keys(), ...waiters.keys()]));
+  const graph = buildWaitGraph(locks, contenderName);
+  const graphSessions = new Set([
+    ...contended.flatMap(({ holders, waiters }) => [...holders.keys(), ...waiters.keys()]),
+    ...(graph.nestedWaits ?? []).flatMap(({ outer, inner }) => [outer, inner]),
+  ]);
   const owners: Record<string, Owner> = {};
   for (const { session, owner } of locks.flatMap(({ holders, waiters }) => [...holders, ...waiters]))
     if (session !== null && graphSessions.has(session)) owners[session] = owner;
   const isComplete = withoutHolder.length === 0;
-  return { graph: { ...buildWaitGraph(locks, contenderName), owners }, contended, isComplete };
+  return { graph: { ...graph, owners }, contended, isComplete };
 }
 
 export async function reportElections(lookup: LookupContext, root: string, onVisit?: () => void) {

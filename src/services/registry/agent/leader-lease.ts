@@ -3,7 +3,9 @@
  * lease. The others wait for it, or report which process holds it.
  */
 import { hostname } from 'node:os';
-import { hasReason } from '../../../errors.js';
+import { hasReason, ZkdError } from '../../../errors.js';
+import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
+import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { parseStoredObject } from '../../../runtime/stored-format.js';
 import { createNode } from '../../../znodes/index.js';
@@ -16,6 +18,7 @@ import {
   parentPath,
   sequenceExhaustedError,
   unlessMissing,
+  type WatchSignal,
   type ZooKeeperSession,
 } from '../../../zookeeper/index.js';
 import { encodeName } from '../records/registry-paths.js';
@@ -39,7 +42,9 @@ export interface LeaderLease {
   readonly path: string;
 }
 
-interface LeaseOptions {
+export interface LeaseOptions {
+  /** How long ZooKeeper may be unavailable during the wait. By default, there is no limit. */
+  readonly outageTimeoutMs?: number;
   /** What to add to the data of the node. */
   readonly details?: object;
   /** Returns whether this process may work at the same time as the one whose node has this data. */
@@ -57,7 +62,7 @@ export async function acquireLease(
   base: string,
   signal: AbortSignal,
   onWait: (leader: string) => void | Promise<void>,
-  { details = {}, sharesWith }: LeaseOptions = {},
+  { details = {}, sharesWith, outageTimeoutMs }: LeaseOptions = {},
 ): Promise<LeaderLease> {
   const path = await enqueue(session, base, details);
   let isReported = false;
@@ -66,7 +71,7 @@ export async function acquireLease(
     if (predecessor === undefined) return { path };
     if (!isReported) await onWait(await describeHolder(session, predecessor));
     isReported = true;
-    await unlessAborted(waitForDeletion(session, predecessor), signal);
+    await unlessAborted(waitForDeletion(session, predecessor, outageTimeoutMs), signal);
   }
 }
 
@@ -155,10 +160,20 @@ async function findPredecessor(
   return undefined;
 }
 
-async function waitForDeletion(session: ZooKeeperSession, path: string): Promise<void> {
+async function waitForDeletion(session: ZooKeeperSession, path: string, outageTimeoutMs?: number): Promise<void> {
   const { node, watch } = await session.watchNode(path);
   if (!node) return;
-  while ((await watch.next()) !== 'fired');
+  const awaitReconnect = async (timeoutMs: number): Promise<WatchSignal> => {
+    const signal = await waitAtMost(timeoutMs, watch.next());
+    if (signal) return signal;
+    const message = `ZooKeeper has been unavailable for ${formatDurationMs(timeoutMs)}, so zkd has stopped waiting for the other command`;
+    throw new ZkdError('zookeeper-unavailable', message, { details: { reason: 'connection-lost' } });
+  };
+  let signal = await watch.next();
+  while (signal !== 'fired')
+    signal = await (signal === 'disconnected' && outageTimeoutMs !== undefined
+      ? awaitReconnect(outageTimeoutMs)
+      : watch.next());
 }
 
 async function describeHolder(session: ZooKeeperSession, path: string): Promise<string> {

@@ -54,14 +54,14 @@ function repeatAfterDelay(session: ZooKeeperSession, check: LeaseCheck): ZooKeep
   });
 }
 
-/** Runs a wait, and starts it again if it has rejected with `timeout` after ZooKeeper has used up some of its time. */
+/** Runs a wait, and starts it again if it has failed after ZooKeeper has used up some of its time. */
 export async function waitAgainIfDelayed(engine: Engine, wait: () => Promise<void>): Promise<void> {
   const check = leaseChecks.get(engine);
   const earlierDelays = check?.delayCount;
   try {
     await wait();
   } catch (error) {
-    if (!hasCode(error, 'timeout') || check?.delayCount === earlierDelays) throw error;
+    if (!hasCode(error, 'timeout', 'negative') || check?.delayCount === earlierDelays) throw error;
     await waitAgainIfDelayed(engine, wait);
   }
 }

@@ -36,7 +36,7 @@ export async function listAllContainers(
   listing: Listing,
   query: UnregisteredQuery,
 ): Promise<FullListing> {
-  const inspection = await inspectUnregistered(session, engine, listing, query);
+  const inspection = await inspectUnregistered(session, engine, listing, { ...query, isThorough: true });
   const { rules } = inspection.agentView;
   const rows: ContainerRow[] = [...listing.registrations];
   const elsewhere: Unregistered[] = [];

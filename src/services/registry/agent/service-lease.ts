@@ -1,9 +1,9 @@
 /** The lease by which the rollouts, removals and single deliveries of a service take turns. */
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { encodeName } from '../records/registry-paths.js';
-import { acquireLease, type LeaderLease } from './leader-lease.js';
+import { acquireLease, type LeaderLease, type LeaseOptions } from './leader-lease.js';
 
-export interface ServiceWork {
+export interface ServiceWork extends Pick<LeaseOptions, 'outageTimeoutMs'> {
   readonly engineId: string;
   readonly service: string;
   readonly work: 'rollout' | 'removal' | 'delivery';
@@ -15,12 +15,13 @@ export interface ServiceWork {
  */
 export function acquireServiceLease(
   session: ZooKeeperSession,
-  { engineId, service, work }: ServiceWork,
+  { engineId, service, work, outageTimeoutMs }: ServiceWork,
   signal: AbortSignal,
   onWait: (holder: string) => void,
 ): Promise<LeaderLease> {
   const path = `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`;
   return acquireLease(session, path, signal, onWait, {
+    outageTimeoutMs,
     details: { work },
     sharesWith: (other) => work !== 'rollout' && other['work'] === 'delivery',
   });

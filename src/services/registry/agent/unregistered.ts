@@ -33,6 +33,8 @@ export function toUnregistered({ name }: ContainerSummary, { kind, service, caus
 export interface UnregisteredQuery extends RegistryQuery, SelectedRegistry {
   /** The name or id of a container, a service, or the name of an instance. */
   readonly name?: string;
+  /** Whether to inspect the stopped containers without a label too, which may name their service in a variable. */
+  readonly isThorough?: boolean;
 }
 
 /** What a command has already read. */
@@ -115,7 +117,7 @@ export async function inspectUnregistered(
 /** Returns whether a container is worth an inspection. One without a label may name its service in a variable. */
 function isCandidate(container: ContainerSummary, query: UnregisteredQuery): boolean {
   const service = labelledService(container.labels);
-  if (service === undefined) return isUp(container);
+  if (service === undefined) return isUp(container) || query.isThorough === true;
   if (isForUnselectedEnsemble(container, query)) return false;
   return query.service === undefined ? mayBelongTo(container, query) : query.service.startsWith(service);
 }

@@ -6,9 +6,9 @@ import { serviceAddress, type AdvertiseMode } from './advertise.js';
 import { findFilterMismatch, type ContainerFilter } from './container-filter.js';
 import { findExclusion, type Exclusion, type SelectedRegistry } from './container-owner.js';
 import { findStateProblem } from './container-state.js';
+import { isInstanceOf } from './container-services.js';
 import {
   describeIdSource,
-  labelledService,
   namedServices,
   SERVICE_LABEL,
   servicesOf,
@@ -93,8 +93,8 @@ export function desiredRecords(
   const { marks = new Set() } = engine;
   const isWaiting = (service: string): boolean =>
     container.state === 'running' &&
-    service === labelledService(container.labels) &&
-    awaitsConfiguration(marks, rules.root, service, container.id);
+    awaitsConfiguration(marks, rules.root, service, container.id) &&
+    isInstanceOf(container, service);
   const decide = (desired: DesiredService): DesiredRecord | Omission => {
     const { service, id = defaultInstanceId(container.id, desired) } = desired;
     if (obstacle && isSkip(obstacle.kind)) return { ...obstacle, service, id };

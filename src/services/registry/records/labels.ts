@@ -55,6 +55,10 @@ export function labelledService(labels: LabelledContainer['labels']): string | u
   return labels[SERVICE_LABEL.service] || labels['SERVICE_NAME'] || undefined;
 }
 
+/** Whether the labels allow that a container belongs to the service. Only an inspection shows its variables. */
+export const mayBelongToService = (labels: LabelledContainer['labels'], service: string): boolean =>
+  !isExcluded(labels) && (labels[SERVICE_LABEL.service] || service) === service;
+
 /** Returns the services that a container names in its labels or variables, even if it has no port for them. */
 export function namedServices(container: LabelledContainer): string[] {
   const { labels, env, exposedPorts } = container;

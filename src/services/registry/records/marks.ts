@@ -40,6 +40,10 @@ export function drainedContainerOf(mark: string): string | undefined {
   return DRAIN_MARKS.includes(kind) ? containerId : undefined;
 }
 
+/** Returns the id of the container that this mark drains for a restart; undefined for other marks. */
+export const restartedContainerOf = (mark: string): string | undefined =>
+  mark.startsWith('restarting-') ? drainedContainerOf(mark) : undefined;
+
 /** Returns the id of the container that the znode at this path drains, if it is such a mark. */
 export function drainedContainerAt(path: string): string | undefined {
   if (!path.startsWith(`${MARKS_ROOT}/`)) return undefined;

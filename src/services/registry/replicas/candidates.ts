@@ -14,7 +14,8 @@ import {
   type SelectedRegistry,
 } from '../records/container-owner.js';
 import type { EngineView, Registration } from '../records/join-containers.js';
-import { labelledService } from '../records/labels.js';
+import { isInstanceOf } from '../records/container-services.js';
+import { mayBelongToService } from '../records/labels.js';
 import { hasKnownServers, OWNER_LABEL, ownershipOf, type RegistryIdentity } from '../records/ownership.js';
 
 /** Why a container is no candidate, although no rule of the agent excludes it. */
@@ -29,24 +30,30 @@ export interface LocalEngine {
   readonly identity?: RegistryIdentity;
 }
 
-export const listInstances = (
-  service: string,
+interface InstanceQuery {
+  readonly service: string;
+  /** The default is `running`. */
+  readonly states?: readonly ContainerState[];
+}
+
+/** Lists the containers that may belong to the service. A variable or the image can name it, like a label. */
+export const listPossibleInstances = (
+  { service, states = ['running'] }: InstanceQuery,
   { containers }: EngineView,
-  states: readonly ContainerState[] = ['running'],
 ): ContainerSummary[] =>
-  containers.filter(({ labels, state }) => states.includes(state) && labelledService(labels) === service);
+  containers.filter(({ labels, state }) => states.includes(state) && mayBelongToService(labels, service));
 
 export interface Candidates {
+  /** The containers of the service in the selected states, whichever ZooKeeper they belong to. */
+  readonly instances: readonly ContainerSummary[];
   readonly candidates: readonly ContainerSummary[];
   /** The cause for each container that is left to another ZooKeeper or that the filter excludes, by its id. */
   readonly skipped: ReadonlyMap<string, string>;
 }
 
-interface CandidateQuery {
+interface CandidateQuery extends InstanceQuery {
   readonly root: string;
-  readonly service: string;
   readonly registrations: readonly Registration[];
-  readonly states?: readonly ContainerState[];
 }
 
 /**
@@ -58,14 +65,17 @@ export async function findCandidates(
   { root, service, registrations, states }: CandidateQuery,
   { engine, view, identity }: LocalEngine,
 ): Promise<Candidates> {
-  const labelled = listInstances(service, view, states);
+  const possible = listPossibleInstances({ service, states }, view);
   const registered = view.containers.filter(({ id }) => registrations.some(({ container }) => container?.id === id));
-  const inspected = await inspectAll(engine, [...new Set([...labelled, ...registered])]);
+  const all = await inspectAll(engine, [...new Set([...possible, ...registered])]);
   const skipped = new Map<string, string>();
-  if (inspected.length === 0) return { candidates: [], skipped };
+  if (all.length === 0) return { instances: [], candidates: [], skipped };
   const path = agentLeasePath(view.engine.id, root);
   const hasHadAgent = (await session.exists(path)) !== null;
   const agent = await findAgent(session, view.engine.id, root);
+  const isRegistered = ({ id }: ContainerSummary): boolean => registered.some((container) => container.id === id);
+  const inspected = all.filter((container) => isRegistered(container) || isInstanceOf(container, service, agent.rules));
+  const instances = possible.filter(({ id }) => inspected.some((container) => container.id === id));
   const known: SelectedRegistry = identity ?? { cluster: (await readStoredRules(session, path)).cluster };
   // A tunnel or a proxy hides the servers, but the running agent of this engine has identified them.
   const identified = hasKnownServers(known) ? known : { ...known, cluster: agent.rules?.cluster };
@@ -73,7 +83,7 @@ export async function findCandidates(
   const rules = { ...selected, advertise: agent.rules?.advertise, network: agent.rules?.network };
   for (const container of inspected) {
     // A record outweighs the filter and the container's network, but not its owner, because a restore can copy records.
-    if (registered.some(({ id }) => id === container.id) && !belongsElsewhere(container, selected)) continue;
+    if (isRegistered(container) && !belongsElsewhere(container, selected)) continue;
     const cause = findExclusion(container, rules)?.cause ?? findFilterMismatch(container, agent.filter);
     if (cause !== undefined) skipped.set(container.id, cause);
   }
@@ -82,7 +92,7 @@ export async function findCandidates(
     if (!container || skipped.has(container.id)) return false;
     return hasHadAgent || isCreatedFor(container, selected, root);
   };
-  return { candidates: labelled.filter(isCandidate), skipped };
+  return { instances, candidates: instances.filter(isCandidate), skipped };
 }
 
 /** Whether the labels of `containers run` name this registry. */

@@ -7,11 +7,12 @@ import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { inspectAll } from '../../../servers/access/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { belongsElsewhere, describeOtherOwner, withNeighbours } from '../records/container-owner.js';
+import { isInstanceOf } from '../records/container-services.js';
 import type { EngineView, Registration } from '../records/join-containers.js';
 import { labelledService } from '../records/labels.js';
 import { listRegistrations } from '../records/list-registrations.js';
 import { RUN_LABEL } from '../records/ownership.js';
-import { findCandidates, isCreatedFor, listInstances, UNKNOWN_OWNER, type LocalEngine } from './candidates.js';
+import { findCandidates, isCreatedFor, listPossibleInstances, UNKNOWN_OWNER, type LocalEngine } from './candidates.js';
 
 export const MIN_ID_LENGTH = 12;
 const UNCHECKED_OWNER = 'its labels do not name this ZooKeeper, which is unavailable. Select it by its id';
@@ -50,10 +51,10 @@ export async function findReplicas(
   const { view } = local;
   const { registrations, denied } = await listRegistrations(session, { root, service }, Promise.resolve(view));
   const query = { root, service, registrations, states: CONTAINER_STATES };
-  const { candidates, skipped: causes } = await findCandidates(session, query, local);
+  const { instances, candidates, skipped: causes } = await findCandidates(session, query, local);
   const registered = view.containers.filter(({ id }) => registrations.some(({ container }) => container?.id === id));
   const containers = [...new Set([...candidates, ...registered])].filter(({ id }) => !causes.has(id));
-  const known = new Set([...listInstances(service, view, CONTAINER_STATES), ...registered]);
+  const known = new Set([...instances, ...registered]);
   const others = [...known].filter((container) => !containers.includes(container));
   const skipped = [
     ...others.map(({ id, name }) => ({ container: name, cause: causes.get(id) ?? UNKNOWN_OWNER })),
@@ -69,7 +70,8 @@ export async function findLabelledReplicas(
   local: LocalEngine,
 ): Promise<Replicas> {
   const { engine, view, identity = {} } = local;
-  const labelled = await inspectAll(engine, listInstances(service, view, CONTAINER_STATES));
+  const possible = await inspectAll(engine, listPossibleInstances({ service, states: CONTAINER_STATES }, view));
+  const labelled = possible.filter((container) => isInstanceOf(container, service));
   const selected = await withNeighbours(identity, engine, labelled);
   const containers = labelled.filter((container) => isCreatedFor(container, selected, root));
   const others = labelled.filter((container) => !containers.includes(container));

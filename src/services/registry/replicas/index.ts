@@ -1,5 +1,5 @@
 /** Finds the containers of a service on one engine. It has its own index, so that `containers ls` does not load it. */
-export { findCandidates, listInstances, UNKNOWN_OWNER, type Candidates, type LocalEngine } from './candidates.js';
+export { findCandidates, UNKNOWN_OWNER, type Candidates, type LocalEngine } from './candidates.js';
 export {
   findLabelledReplicas,
   findNamedContainer,

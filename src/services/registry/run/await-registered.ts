@@ -32,8 +32,8 @@ export interface RegistrationCheck {
 }
 
 /**
- * Resolves when each of the containers has a usable record of the service. Rejects with `timeout` if that takes too
- * long, or immediately if a container has exited and will not be restarted, or the agent's filter excludes it.
+ * Resolves when each of the containers has a usable record of the service. Rejects if that takes too long, or
+ * immediately if a container has exited and will not be restarted, or the agent's filter excludes it.
  */
 export async function awaitRegistered(
   session: ZooKeeperSession,

@@ -6,7 +6,7 @@ import {
   type ContainerDetails,
   type Engine,
 } from '../../../engine/index.js';
-import { ZkdError } from '../../../errors.js';
+import { hasCode, ZkdError } from '../../../errors.js';
 import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
 import { listSecrets, redactOutput } from '../../../runtime/text/application-secrets.js';
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
@@ -41,6 +41,9 @@ interface UnregisteredContainer {
   readonly log: readonly string[];
 }
 
+/** Whether a wait for containers has ended with a crash or a failed health check (`negative`), or with its timeout. */
+export const isNotReady = (error: unknown): error is ZkdError => hasCode(error, 'negative', 'timeout');
+
 export async function notReadyError(
   session: ZooKeeperSession,
   engine: Engine,
@@ -62,6 +65,7 @@ export async function notReadyError(
         container: container?.name ?? id.slice(0, 12),
         cause: restart ?? causeOf(container, record, missing),
         kind: missing?.kind,
+        hasFailed: !container || hasEnded || restart !== undefined || effectiveHealth(container) === 'unhealthy',
         log: [...log, ...(checkOutput ?? [])],
       };
     }),
@@ -71,7 +75,8 @@ export async function notReadyError(
   const lines = unregistered.map(({ container, cause, log }) =>
     [`  ${container}: ${cause}`, ...log.map((line) => `    | ${line}`)].join('\n'),
   );
-  return new ZkdError('timeout', [`The containers of service "${service}" ${summary}`, ...lines].join('\n'), {
+  const code = explained.some(({ hasFailed }) => hasFailed) ? 'negative' : 'timeout';
+  return new ZkdError(code, [`The containers of service "${service}" ${summary}`, ...lines].join('\n'), {
     suggestions: [...(chooseRemedies(kinds, agentView.agent) ?? remedies), cmd`zkd containers ls ${service}`],
     details: { service, lacking: unregistered },
   });

@@ -112,7 +112,7 @@ async function planWithPort(request: RunRequest, context: RunContext): Promise<C
   }
   const overrides = request.hasUser === true ? describeOverrides(request.container.env, request.connect) : [];
   for (const warning of overrides) context.observer.warn(warning);
-  await checkNetwork(request, plan, engine);
+  if (plan.steps.some(({ action }) => action !== 'kept')) await checkNetwork(request.network, engine);
   const pulls = createsContainer(plan) ? await planPull(request, context) : [];
   const steps = [
     ...pulls,
@@ -194,8 +194,7 @@ async function applyRun(
 }
 
 /** Checks the network before anything is created: the engine reports a missing one only when a container starts. */
-async function checkNetwork({ network }: RunRequest, { steps }: RunPlan, engine: Engine): Promise<void> {
-  if (steps.every(({ action }) => action === 'kept')) return;
+export async function checkNetwork(network: string, engine: Engine): Promise<void> {
   if ((await engine.listNetworks({ name: network })).length > 0) return;
   throw new ZkdError('not-found', `Network "${network}" does not exist`, {
     suggestions: [cmd`zkd cluster ls`, cmd`docker network create ${network}`],
@@ -203,7 +202,10 @@ async function checkNetwork({ network }: RunRequest, { steps }: RunPlan, engine:
   });
 }
 
-function imageRequest({ container: { image } }: AppWithoutPort, { pull, signal, observer }: RunContext): ImageRequest {
+export function imageRequest(
+  { container: { image } }: Pick<AppWithoutPort, 'container'>,
+  { pull, signal, observer }: RunContext,
+): ImageRequest {
   return {
     explicitImage: image,
     pull,

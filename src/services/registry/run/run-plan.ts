@@ -117,7 +117,11 @@ export function containerNames({
  * Returns the variables that the labels describe as `--env`. Since the first release with users, they include those of
  * the user's files, which an explicit variable overrides.
  */
-export function variablesOf({ hasUser, connect, container }: RunRequest): Readonly<Record<string, string>> {
+export function variablesOf({
+  hasUser,
+  connect,
+  container,
+}: Pick<RunRequest, 'hasUser' | 'connect' | 'container'>): Readonly<Record<string, string>> {
   return { ...(hasUser === true && containerUserVariables(connect)), ...container.env };
 }
 

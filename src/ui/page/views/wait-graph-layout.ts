@@ -31,9 +31,13 @@ export function groupByHolders(locks: readonly LockState[], deadlocked: Readonly
   return [...rows.values()].sort((a, b) => Number(isDeadlocked(b)) - Number(isDeadlocked(a)));
 }
 
+/** Returns the session of a waiter, and that of the zkd command which runs it and so waits too. */
+const waitingSessionsOf = ({ session, owner }: Contender): string[] =>
+  [session, owner.declared?.outerSession].filter((id) => id != null);
+
 function findWaits(rows: readonly GraphRow[], deadlocks: readonly (readonly string[])[]): Omit<Arrow, 'lane'>[] {
   return rows.flatMap((target, to) => {
-    const waiting = new Set(target.locks.flatMap(({ waiters }) => waiters.flatMap(({ session }) => session ?? [])));
+    const waiting = new Set(target.locks.flatMap(({ waiters }) => waiters.flatMap(waitingSessionsOf)));
     const cycle = deadlocks.find((sessions) => target.holders.some(({ session }) => sessions.includes(session ?? '')));
     return rows.flatMap(({ holders }, from) => {
       const sessions = holders.flatMap(({ session }) => session ?? []).filter((session) => waiting.has(session));

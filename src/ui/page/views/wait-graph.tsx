@@ -36,7 +36,8 @@ export function DeadlockAlerts({ locks, deadlocks }: Locks) {
     });
     const names = new Map(waits.map(({ waiter }) => [waiter.session, nameOf(waiter)]));
     const paths = new Set(waits.map(({ path }) => escapeLine(path)));
-    const sessions = formatList(names.values());
+    const outerCommand = names.size === 1 ? ['the command that runs it'] : [];
+    const sessions = formatList([...names.values(), ...outerCommand]);
     return `Deadlock: ${sessions} wait for each other at ${formatList(paths)}. Stop one of them, or break a lock.`;
   };
   return (

@@ -39,6 +39,7 @@ describe('every example of these commands', () => {
       }));
       await world.engine.writeFiles(name, folders);
     }
+    await sync(['shop', '--service', 'web', '--path', '/srv/shop.json']);
     for (const [id, text] of (await Promise.all(examples)).flat()) {
       const words: readonly string[] = text.replace(/ \| .*$/, '').match(/'[^']*'|[^ ]+/g) ?? [];
       const argv = words.slice(words.indexOf('config') + 2).map((word) => word.replaceAll("'", ''));

@@ -104,7 +104,7 @@ it('a new instance is registered when it has its file, or when the delivery has 
   const gate = new RegistrationGate('/docker', 'web');
   const session = await openFakeSession(world.znodes);
   const view = await viewEngine(world.engine);
-  await gate.close(session, view);
+  await gate.close(session, view, view.containers);
   const served = await start('served');
   await start('waiting');
   expect(await registered()).toBe('web/old\n');

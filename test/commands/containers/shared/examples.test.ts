@@ -37,6 +37,15 @@ it.each(examples)('containers %s: %s', async (id, text) => {
   const [typed = ''] = (text.split('<%= config.bin %> ')[1] ?? '').split(/ [|>] |\)/);
   const quiet = ['drain', 'exec', 'restart', 'rollout', 'rm'].includes(id) ? ['--quiet'] : [];
   const argv = [...quiet, ...typed.split(' ').slice(2)];
+  if (argv.includes('--rm')) {
+    world.engine.onStart = ({ name }) => {
+      world.engine.log(name, 'migrated');
+      world.engine.exit(name, 0);
+    };
+    const ended = await world.run(id, argv, { env: { ZKD_CONTAINERS_NETWORK: 'app' } });
+    expect([ended.exitCode, ended.stdout], ended.stderr).toEqual([0, 'migrated\n']);
+    return;
+  }
   // A `register` that holds its record exits with its container.
   const isHeld = id === 'register' && !argv.includes('--persistent');
   if (id === 'agent' && !argv.includes('--once') && !argv.includes('--detach')) {

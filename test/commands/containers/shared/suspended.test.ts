@@ -146,7 +146,7 @@ describe.each([
   });
 
   it('reports the loss instead of a failed delivery and its rollback', async () => {
-    expectLostLease(await start(`${SYNC} --exec reload --json`, 'exec', failWithoutLease), 9);
+    expectLostLease(await start(`${SYNC} --exec reload --json`, 'attachExec', failWithoutLease), 9);
     expect(changes).toEqual([]);
   });
 
@@ -181,7 +181,7 @@ describe('a command that has lost its lease reports what it has left', () => {
       'writeFiles',
       [
         '"web-1" is running, and zkd has started to drain it',
-        `${FILE} has the new content, and zkd has not verified that the program works with it`,
+        `${FILE} does not have the new content, and zkd has not verified that the program works with it`,
       ],
     ],
   ])('%s, at %s', async (line, method, facts) => {

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { digestId, parseAcl } from '../../../../src/zookeeper/index.js';
 import { curator, kazoo, kazooLease } from '../../../support/contender-names.js';
 import { PATH, useFreeLock, world } from '../../../support/fixtures/free-lock.js';
+import { enqueue } from '../../../support/worlds/lock-world.js';
 
 useFreeLock();
 
@@ -64,6 +65,21 @@ describe.each([
     await createSemaphore();
     expect((await world.json('lock:ls', [root])).document).toMatchObject({ locks: [lock] });
     expect((await world.json('leader:ls', [root])).document).toEqual({ elections: [] });
+  });
+});
+
+describe('a semaphore whose waiter has fewer permits than its holders', () => {
+  it('has the capacity of the holders, and names one of them to the next client', async () => {
+    const declare = (host: string, permits: number): string => JSON.stringify({ zkd: { host, pid: 7, permits } });
+    world.znodes.putAll([`${PATH}/leases`, `${PATH}/locks`]);
+    for (const name of ['one', 'two'])
+      await enqueue(await world.client(name), `${PATH}/leases`, 'lease-', declare(name, 3));
+    const waiter = await world.client('strict');
+    await enqueue(waiter, `${PATH}/locks`, 'lock-', declare('strict', 1));
+    await enqueue(waiter, `${PATH}/leases`, 'lease-', declare('strict', 1));
+    expect((await world.run('lock:inspect', [PATH])).stdout).toContain('held, 2 of 3');
+    const { stderr } = await world.run('lock:run', [PATH, '--permits', '3', '--wait', '20ms', '--', 'true']);
+    expect(stderr).toContain('is held by process 7 on one');
   });
 });
 

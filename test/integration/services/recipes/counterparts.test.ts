@@ -79,7 +79,7 @@ describe.each([
     const path = `/${name}/minimum-hold`;
     const first = program().take({ kind: 'mutex', path });
     expect(await first.had).toBe(true);
-    await startMinimumHold(session, path, declareSelf({}, undefined, 3_600_000), new AbortController().signal);
+    await startMinimumHold(session, path, declareSelf({}, { atLeastMs: 3_600_000 }), new AbortController().signal);
     const second = program().take({ kind: 'mutex', path });
     await expectShape(path, { recipe: mutex, holders: ['exclusive'], waiters: ['exclusive 1 waits for 1'] });
     await releaseAll(first, second);

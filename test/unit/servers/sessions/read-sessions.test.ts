@@ -135,7 +135,10 @@ describe('the sessions of an ensemble', () => {
 
 describe("a session's own information", () => {
   it('is read as it was written, and contains no secrets', () => {
-    const data = declareSelf({ BUILD_URL: 'https://ann:token@ci.example/job/7?key=secret', TOKEN: 'secret' }, 3);
+    const data = declareSelf(
+      { BUILD_URL: 'https://ann:token@ci.example/job/7?key=secret', TOKEN: 'secret' },
+      { permits: 3 },
+    );
     expect(readDeclaration(data)).toMatchObject({ pid: process.pid, job: 'https://ci.example/job/7' });
     expect(readPermits(data)).toBe(3);
     expect(data.toString()).not.toMatch(/token|secret/);

@@ -4,7 +4,7 @@ import { runInNewContext } from 'node:vm';
 import { afterEach, describe, expect, it } from 'vitest';
 import { followConfiguration, type FollowRequest } from '../../../../src/services/configuration/index.js';
 import { ZkdError } from '../../../../src/errors.js';
-import type { ZooKeeperSession } from '../../../../src/zookeeper/index.js';
+import { OPEN_ACL, type ZooKeeperSession } from '../../../../src/zookeeper/index.js';
 import { createConfigurationWorld, ROOT, textOf } from '../../../support/worlds/configuration-world.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
@@ -173,6 +173,19 @@ describe('following the configuration', () => {
     server.remove('/config/app/closed');
     await change({ 'app/a': '2' });
     expect((await following.next()).value.denied).toEqual([]);
+  });
+
+  it('yields a key that becomes readable, and its later changes by other clients', async () => {
+    const { server, open, sessions, follow, next } = await createFollower();
+    server.put('/config/app/a', { data: '1', acl: [{ scheme: 'world', id: 'anyone', permissions: ['admin'] }] });
+    const following = follow();
+    expect(await next(following)).toEqual({});
+    const administrator = await open();
+    await administrator.setAcl('/config/app/a', OPEN_ACL);
+    expect(await next(following)).toEqual({ 'app/a': '1' });
+    server.put('/config/app/a', { data: '2' });
+    expect(await next(following)).toEqual({ 'app/a': '2' });
+    expect(sessions.filter(({ state }) => state !== 'closed')).toHaveLength(2);
   });
 
   it('opens another session if the first one is lost before all watches are set', async () => {

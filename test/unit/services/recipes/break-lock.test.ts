@@ -81,6 +81,16 @@ describe('a holder', () => {
     ],
     ['it has not declared itself', { declared: null }, /does not name a container/],
     ['it declares only its host', { declared: { ...DECLARED, container: null } }, /does not name a container/],
+    [
+      'a process outside any container runs its job, which still exists',
+      { declared: { ...DECLARED, container: null, jobContainer: 'job-1' } },
+      /its container "job-1" still exists/,
+    ],
+    [
+      'a process outside any container runs its job, which is not on this engine',
+      { declared: { ...DECLARED, container: null, jobContainer: 'migrate' } },
+      /cannot check the process that runs container "migrate"/,
+    ],
     ['no engine was queried', { clients: null }, /no container engine/],
     ['the engine does not know its container', { clients: clientsOf({ id: 'b'.repeat(64) }) }, /is not on this engine/],
     ...['running', 'paused', 'restarting', 'created', 'removing', null].map(

@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest';
 import { createCommandWork } from '../../../../src/services/recipes/hold/command-work.js';
 
+const VARIABLES = { ZKD_LOCK_PATH: '/a', ZKD_LOCK_NODE: '/a/b', ZKD_SESSION: '0x1', ZKD_FENCING_TOKEN: '1' };
+
 const startSleep = (hasOwnGroup: boolean) =>
-  createCommandWork({ command: ['sleep', '10'], env: process.env, hasOwnGroup }).start({});
+  createCommandWork({ command: ['sleep', '10'], env: process.env, hasOwnGroup }).start(VARIABLES);
 
 it('a foreground command gets the signals that zkd sends, but not those that the terminal has already sent', async () => {
   const started = await startSleep(false);

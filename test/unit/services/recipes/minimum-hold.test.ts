@@ -24,7 +24,7 @@ let world: Contention;
 /** Starts a minimum hold. Each test calls this itself, because the clock can advance between a hook and its test. */
 function holdForAMinute(): void {
   world = new Contention();
-  world.server.put(NODE, { data: declareSelf({}, undefined, MINUTE_MS) });
+  world.server.put(NODE, { data: declareSelf({}, { atLeastMs: MINUTE_MS }) });
 }
 
 /** Acquires the lock, waits for the end of the minimum hold, and returns how long that took. */
@@ -57,7 +57,7 @@ describe('a contender for a lock with a minimum hold', () => {
 
   it('keeps a hold that another holder renews just before the delete', async () => {
     holdForAMinute();
-    const renewed = declareSelf({}, undefined, 2 * MINUTE_MS);
+    const renewed = declareSelf({}, { atLeastMs: 2 * MINUTE_MS });
     world.server.onRequest = ({ method, path }) => {
       if (method === 'delete' && path === NODE) world.server.put(NODE, { data: renewed });
     };
@@ -117,7 +117,7 @@ describe('a contender for a lock with a minimum hold', () => {
     const { session } = await world.holding();
     await sleep(50_000);
     world.server.failNext('set', 'connection-lost', { applied: true });
-    await startMinimumHold(session, LOCK, declareSelf({}, undefined, 2 * MINUTE_MS), new AbortController().signal);
+    await startMinimumHold(session, LOCK, declareSelf({}, { atLeastMs: 2 * MINUTE_MS }), new AbortController().signal);
     await session.close();
     expect(await (await acquireAndWait()).tookMs).toBeGreaterThan(2 * MINUTE_MS - SLACK_MS);
   });

@@ -1,8 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import {
-  evaluateHealth,
-  type HealthResult,
-} from '../../../../src/services/configuration/delivery/wait-until-healthy.js';
+import { evaluateHealth, type HealthResult } from '../../../../src/services/serving/wait-until-healthy.js';
 import type { ContainerDetails } from '../../../../src/engine/index.js';
 
 type Facts = Partial<Pick<ContainerDetails, 'state' | 'health' | 'lastHealthCheck' | 'restarts' | 'exitCode'>>;

@@ -2,18 +2,18 @@
  * Tells a crash from a stop or a removal by somebody else. A container's state cannot do that, and a container of
  * `docker run --rm` has none after its exit, so the evidence is in the engine's events.
  */
-import type { ContainerDetails, Engine, EngineEvent } from '../../../engine/index.js';
-import { hasCode, hasReason, ZkdError } from '../../../errors.js';
-import { waitUntil } from '../../../runtime/async/retry-until.js';
-import { signalNumber } from '../../../runtime/process/signal-number.js';
-import { KILLED_EXIT_CODE } from '../../../runtime/stop-codes.js';
-import type { AfterDelivery } from './after-delivery.js';
+import type { ContainerDetails, Engine, EngineEvent } from '../../engine/index.js';
+import { hasCode, hasReason, ZkdError } from '../../errors.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
+import { signalNumber } from '../../runtime/process/signal-number.js';
+import { KILLED_EXIT_CODE } from '../../runtime/stop-codes.js';
+import { isNotReady } from '../registry/index.js';
 
 const POLL_INTERVAL_MS = 100;
 /** The numbers of SIGQUIT, SIGKILL and SIGTERM, as the engine's events report them. */
 const STOP_SIGNALS = ['3', '9', '15'];
 /** How long the engine may need to report an exit, or to start or remove a container that has exited. */
-const STATE_CHANGE = { timeoutMs: 3000, intervalMs: POLL_INTERVAL_MS };
+export const STATE_CHANGE = { timeoutMs: 3000, intervalMs: POLL_INTERVAL_MS };
 /** How long to look for a crash or a removal after something else has failed. */
 const EXIT_DELAY_MS = 500;
 /** How long a container may still appear to run after somebody has killed it. */
@@ -56,14 +56,14 @@ export async function isRemoved(engine: Engine, { id, autoRemove }: ContainerDet
  * Runs `wait`. If it fails because someone stopped or paused the container, rejects with the reason `not-running`
  * instead, since the new file did not cause the failure. If someone restarted the container, it waits again.
  */
-export async function detectExternalStop(
+export async function detectExternalStop<T>(
   engine: Engine,
   { containerId, signal }: { readonly containerId: string; readonly signal: AbortSignal },
-  wait: () => Promise<void>,
-): Promise<void> {
+  wait: () => Promise<T>,
+): Promise<T> {
   const startedAt = performance.now();
-  await wait().catch(async (error: unknown) => {
-    if (!hasReason(error, 'unwell') && !hasCode(error, 'timeout')) throw error;
+  return wait().catch(async (error: unknown) => {
+    if (!hasReason(error, 'unwell') && !isNotReady(error)) throw error;
     if ((await engine.findContainer(containerId))?.state === 'paused') throw stoppedError();
     const stop = await findStop(engine, containerId, { startedAt, signal });
     if (!stop) throw error;
@@ -72,7 +72,7 @@ export async function detectExternalStop(
       return Date.parse(current?.startedAt ?? '') >= Date.parse(stop.time);
     };
     if (!(await waitUntil(hasStartedAgain, { ...STATE_CHANGE, signal }))) throw stoppedError();
-    await detectExternalStop(engine, { containerId, signal }, wait);
+    return detectExternalStop(engine, { containerId, signal }, wait);
   });
 }
 
@@ -106,23 +106,27 @@ export async function detectCrash<T>(
 export async function findCrash(
   engine: Engine,
   container: ContainerDetails,
-  after: AfterDelivery,
+  ownSignal: string | undefined,
   startedAt: number,
 ): Promise<Crash | undefined> {
   const runs = await readRuns(engine, container.id, startedAt - KILL_DELAY_MS);
-  return explainEnd(runs.at(-1) ?? [], container, after);
+  return explainEnd(runs.at(-1) ?? [], container, ownSignal);
 }
 
-/** Finds a crash since `startedAt`. Unlike {@link findCrash}, it needs an exit code that shows a failure. */
-export async function findLateCrash(
+/**
+ * Explains the exits since `startedAt`: returns the first one with an error, or else the last one. Returns undefined if
+ * the engine has no event of an exit.
+ */
+export async function findExit(
   engine: Engine,
   container: ContainerDetails,
-  after: AfterDelivery,
+  ownSignal: string | undefined,
   startedAt: number,
-): Promise<Crash | undefined> {
+): Promise<Crash | 'stopped' | undefined> {
   const runs = await readRuns(engine, container.id, startedAt);
-  const ends = runs.flatMap((run) => explainEnd(run, container, after) ?? []);
-  return ends.find(({ exitCode }) => exitCode !== null && exitCode !== 0);
+  const ended = runs.filter((run) => run.some(({ action }) => action === 'die'));
+  const exits = ended.map((run) => explainEnd(run, container, ownSignal) ?? 'stopped');
+  return exits.find((exit) => exit !== 'stopped' && exit.exitCode !== 0) ?? exits.at(-1);
 }
 
 /** Reads the events of a container, and splits them at each start. */
@@ -140,9 +144,13 @@ async function readRuns(engine: Engine, containerId: string, startedAt: number):
   return runs;
 }
 
-/** Returns undefined if somebody has stopped this run. The signal of `after` is zkd's own, so it does not count. */
-function explainEnd(run: readonly EngineEvent[], container: ContainerDetails, after: AfterDelivery): Crash | undefined {
-  const ofOthers = run.filter((event) => after.kind !== 'signal' || !isSignal(event, after.signal));
+/** Returns undefined if somebody has stopped this run. A signal that zkd has sent does not count. */
+function explainEnd(
+  run: readonly EngineEvent[],
+  container: ContainerDetails,
+  ownSignal: string | undefined,
+): Crash | undefined {
+  const ofOthers = run.filter((event) => ownSignal === undefined || !isSignal(event, ownSignal));
   if (ofOthers.some((event) => isStop(event) || isSignal(event, container.stopSignal))) return undefined;
   const exitCode = run.find(({ action }) => action === 'die')?.attributes['exitCode'];
   return {

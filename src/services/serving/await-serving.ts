@@ -12,6 +12,7 @@ import {
   selectEndpoints,
   effectiveHealth,
   HealthWait,
+  isDrained,
   isRestartedOnPurpose,
   stabilityPeriodMs,
   waitAgainIfDelayed,
@@ -20,11 +21,14 @@ import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import {
   findInstance,
+  findVisibleInstance,
+  readVisibleMarks,
   createBalancerQuery,
   POLL_INTERVAL_MS,
-  type DeploymentContext,
+  type ServingContext,
   type Instance,
 } from './instance.js';
+import { isAgentRunning } from './await-agent.js';
 import { adviseOnBrokenBalancers, adviseOnInherited, findInheritedBalancers, readStates } from './balancer-guards.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
@@ -47,21 +51,29 @@ interface ReadinessChecks {
 }
 
 /**
- * Waits until the instance is registered and ready, and rejects with `timeout` otherwise. `mustAccept` is passed only
- * for a new container, and is called only if neither the container nor a balancer has a health check. If it returns
- * true, the container is ready only once it accepts connections from this machine.
+ * Waits until the instance is registered and ready. Rejects with `negative` if it has exited or fails a health check,
+ * and otherwise with `timeout`. `mustAccept` is passed only for a new container, and is called only if neither the
+ * container nor a balancer has a health check. If it returns true, the container is ready only once it accepts
+ * connections from this machine.
  */
 export function awaitServing(
   instance: Instance,
-  context: DeploymentContext,
+  context: ServingContext,
   mustAccept?: () => Promise<boolean>,
 ): Promise<void> {
   return waitAgainIfDelayed(context.engine, () => awaitReady(instance, context, mustAccept));
 }
 
+/** Waits for an instance that runs again, unless it is drained or nothing would register it. */
+export async function awaitReturn(id: string, context: ServingContext): Promise<void> {
+  const instance = await findVisibleInstance(id, context);
+  if (!instance || isDrained(await readVisibleMarks(context), id)) return;
+  if (instance.registrations.length > 0 || (await isAgentRunning(context))) await awaitServing(instance, context);
+}
+
 async function awaitReady(
   { container, services }: Instance,
-  context: DeploymentContext,
+  context: ServingContext,
   mustAccept?: () => Promise<boolean>,
 ): Promise<void> {
   const { engine, session } = context;
@@ -72,8 +84,10 @@ async function awaitReady(
   const checks = await selectChecks(container, context, mustAccept);
   const wait = new HealthWait(context);
   let cause = '';
+  let code: 'negative' | 'timeout' = 'timeout';
   const poll = async (): Promise<'ready' | 'exited' | undefined> => {
-    const problems = await runChecks(checks);
+    const balancerStates = await checks.queryBalancers();
+    const problems = await listProblems(checks, balancerStates);
     const current = await engine.findContainer(id);
     const state = classifyContainer(current, container);
     if (hasStopped(state)) {
@@ -81,6 +95,8 @@ async function awaitReady(
       return (await isRestartedOnPurpose(session, engine, id)) ? undefined : 'exited';
     }
     if (state.kind === 'unhealthy') problems.push(describeContainerState(state));
+    const failsCheck = state.kind === 'unhealthy' || balancerStates.some((server) => server.state === 'down');
+    code = failsCheck ? 'negative' : 'timeout';
     wait.extendIfStarting(current);
     cause = `after ${formatDurationMs(wait.timeoutMs)}, ${problems.join(', and ')}`;
     return problems.length === 0 && performance.now() >= checks.stableAt ? 'ready' : undefined;
@@ -90,7 +106,7 @@ async function awaitReady(
   const log = await readLogTail(engine, id);
   const lines = [`Container "${name}" is not ready: ${cause}`, ...log.map((line) => `  | ${line}`)];
   const repairs = outcome === 'exited' ? [] : await adviseOnBrokenBalancers(services, context);
-  throw new ZkdError('timeout', lines.join('\n'), {
+  throw new ZkdError(outcome === 'exited' ? 'negative' : code, lines.join('\n'), {
     suggestions: [...repairs, ...checks.suggestions],
     details: { lacking: [{ container: name, cause, log }] },
   });
@@ -98,7 +114,7 @@ async function awaitReady(
 
 async function selectChecks(
   { id, name }: Instance['container'],
-  context: DeploymentContext,
+  context: ServingContext,
   mustAccept: (() => Promise<boolean>) | undefined,
 ): Promise<ReadinessChecks> {
   const instance = await findInstance(id, context);
@@ -121,9 +137,11 @@ async function selectChecks(
   return { instance, queryBalancers, suggestions, needsPort, stableAt: performance.now() + stabilityMs };
 }
 
-/** Checks the balancers and the port, and returns the problems. */
-async function runChecks({ instance, queryBalancers, needsPort }: ReadinessChecks): Promise<string[]> {
-  const states = await queryBalancers();
+/** Returns the problems with the balancers and the port. */
+async function listProblems(
+  { instance, needsPort }: ReadinessChecks,
+  states: readonly ServerState[],
+): Promise<string[]> {
   const problems = states.flatMap(({ state, balancer }) =>
     state === 'up' ? [] : `it ${BALANCER_PROBLEMS[state]} balancer "${balancer}"`,
   );

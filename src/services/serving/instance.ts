@@ -1,28 +1,37 @@
 /** Looks up one container in the registry and in the balancers of its engine. */
-import { findRegistryBalancers, planSyncAll, readServerState, type ServerState } from '../balancer/index.js';
-import type { ContainerDetails } from '../../engine/index.js';
-import { ZkdError } from '../../errors.js';
 import {
-  labelledService,
+  findRegistryBalancers,
+  planSyncAll,
+  readServerState,
+  type Balancer,
+  type ServerState,
+} from '../balancer/index.js';
+import type { ContainerDetails } from '../../engine/index.js';
+import { hasCode, ZkdError } from '../../errors.js';
+import {
+  findAgent,
+  isInstanceOf,
   listRegistrations,
+  listServices,
+  readMarks,
   SERVICE_LABEL,
   viewEngine,
   type EngineView,
   type HealthTimeout,
+  type Marks,
   type AddressedRegistration,
 } from '../registry/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { rejectOtherOwner, type Scope } from './scope.js';
+import { rejectOtherOwner, type Scope } from './owner.js';
 import type { ActionContext } from '../../action-context.js';
 
-export interface DeploymentContext extends Scope, HealthTimeout, Pick<ActionContext, 'engine' | 'observer' | 'signal'> {
+export interface ServingContext extends Scope, HealthTimeout, Pick<ActionContext, 'engine' | 'observer' | 'signal'> {
   readonly session: ZooKeeperSession;
   /** The timeout of each single wait. */
   readonly timeoutMs: number;
-  /** What new containers need to reach the ensemble. Only a rollout on an ensemble that zkd manages has it. */
-  readonly access?: { readonly connect: string; readonly caCertificate: string | undefined };
-  /** Collects the containers that a rollout has drained, because it cannot read the marks after losing its session. */
+  /** Collects the containers that this command has drained. It cannot read the marks after losing its session. */
   readonly drainedIds?: Set<string>;
 }
 
@@ -43,7 +52,7 @@ export const POLL_INTERVAL_MS = 150;
 const AGENT_GRACE_MS = 2000;
 
 /** Finds a container with its records and services. Rejects with `not-found` if it has no service in this registry. */
-export async function findInstance(id: string, context: DeploymentContext): Promise<Instance> {
+export async function findInstance(id: string, context: ServingContext): Promise<Instance> {
   const { engine, session, root } = context;
   const [container, view] = await Promise.all([engine.findContainer(id), viewEngine(engine), session.sync('/')]);
   if (!container)
@@ -57,7 +66,9 @@ export async function findInstance(id: string, context: DeploymentContext): Prom
     (registration): registration is AddressedRegistration =>
       registration.container?.id === container.id && registration.problem === null,
   );
-  const services = listServices(container, registrations);
+  const recorded = [...new Set(registrations.map(({ service }) => service))];
+  const services =
+    recorded.length > 0 ? recorded : listServices(container, (await findAgent(session, view.engine.id, root)).rules);
   const [path] = found.denied;
   if (registrations.length === 0 && path !== undefined)
     throw new ZkdError('denied', `Cannot find the records of "${name}": no permission to read "${path}"`, {
@@ -72,11 +83,36 @@ export async function findInstance(id: string, context: DeploymentContext): Prom
   });
 }
 
-/** Returns the services in the container's records, or the one in its labels if it has no record. */
-function listServices({ labels }: ContainerDetails, registrations: readonly AddressedRegistration[]): string[] {
-  if (registrations.length > 0) return [...new Set(registrations.map(({ service }) => service))];
-  const service = labelledService(labels);
-  return service === undefined ? [] : [service];
+/** Works like {@link findInstance}, but returns undefined if there is no such instance, or its records are hidden. */
+export const findVisibleInstance = (id: string, context: ServingContext): Promise<Instance | undefined> =>
+  findInstance(id, context).catch(
+    ignoreError('The caller works without the records', { only: (error) => hasCode(error, 'not-found', 'denied') }),
+  );
+
+export const belongsTo = ({ container, services: own }: Instance, services: readonly string[]): boolean =>
+  services.some((service) => own.includes(service) || isInstanceOf(container, service));
+
+export async function readVisibleMarks({ engine, session }: ServingContext): Promise<Marks> {
+  return readMarks(session, (await engine.identify()).id).catch(
+    ignoreError('A session that may not read the marks cannot change them either', {
+      only: (error) => hasCode(error, 'denied'),
+      fallback: new Set<string>(),
+    }),
+  );
+}
+
+/** Finds the running balancers of this engine that follow the selected registry and root. */
+export async function findServingBalancers(context: ServingContext): Promise<Balancer[]> {
+  const followers = await findRegistryBalancers(context.session, context.engine, context);
+  return followers.filter(
+    ({ creation, container }) => container.state === 'running' && creation.registry.root === context.root,
+  );
+}
+
+/** Queries the running balancers of the instance's services once. */
+export async function readBalancerStates(instance: Instance, context: ServingContext): Promise<ServerState[]> {
+  const query = await createBalancerQuery(instance, () => false, context);
+  return query();
 }
 
 /**
@@ -100,16 +136,13 @@ export function endpointsOf({
 export async function createBalancerQuery(
   instance: Instance,
   isOutdated: (state: ServerState) => boolean,
-  context: DeploymentContext,
+  context: ServingContext,
 ): Promise<() => Promise<ServerState[]>> {
-  const { engine, session, root } = context;
+  const { engine, session } = context;
   const { services } = instance;
   const serving = { id: instance.container.id, endpoints: endpointsOf(instance) };
-  const allBalancers = await findRegistryBalancers(session, engine, context);
-  const balancers = allBalancers.filter(
-    ({ creation, container: { state } }) =>
-      state === 'running' && creation.registry.root === root && services.includes(creation.service),
-  );
+  const allBalancers = await findServingBalancers(context);
+  const balancers = allBalancers.filter(({ creation }) => services.includes(creation.service));
   let dueAt = performance.now() + AGENT_GRACE_MS;
   return async () => {
     const states = await Promise.all(balancers.map((balancer) => readServerState(engine, balancer, serving)));

@@ -7,13 +7,7 @@ import type { ChangePlan } from '../../runtime/change.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { awaitServing } from './await-serving.js';
-import {
-  findInstance,
-  createBalancerQuery,
-  POLL_INTERVAL_MS,
-  type DeploymentContext,
-  type Instance,
-} from './instance.js';
+import { findInstance, createBalancerQuery, POLL_INTERVAL_MS, type ServingContext, type Instance } from './instance.js';
 import { step } from '../../runtime/step-observer.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 import { formatCount } from '../../runtime/text/plural.js';
@@ -27,7 +21,7 @@ export interface DrainResult {
 async function planMark(
   { container, view, registrations, services }: Instance,
   mark: 'drained' | 'replaced' | null,
-  { session, drainedIds }: DeploymentContext,
+  { session, drainedIds }: ServingContext,
 ): Promise<ChangePlan<DrainResult>> {
   const plan = await planDrainMark(session, view, { containerId: container.id, registrations, mark });
   const resultOf = (changed: boolean): DrainResult => ({ container: container.name, services, changed });
@@ -45,7 +39,7 @@ async function planMark(
 /** Plans a drain. Its verification rejects with `timeout` if connections stay open; the container remains drained. */
 export async function planDrain(
   containerId: string,
-  context: DeploymentContext,
+  context: ServingContext,
   kind: 'drained' | 'replaced' = 'drained',
 ): Promise<ChangePlan<DrainResult>> {
   const instance = await findInstance(containerId, context);
@@ -54,7 +48,7 @@ export async function planDrain(
 }
 
 /** Warns about clients that do not read the drain state in the instance's records. */
-export function warnIfDrainIsIgnored({ container, usesDubbo }: Instance, { observer }: DeploymentContext): void {
+export function warnIfDrainIsIgnored({ container, usesDubbo }: Instance, { observer }: ServingContext): void {
   if (!usesDubbo) return;
   observer.warn(
     `Dubbo's consumers ignore a drain, and keep calling ${container.name}. Take it offline with Dubbo's own tools`,
@@ -62,17 +56,17 @@ export function warnIfDrainIsIgnored({ container, usesDubbo }: Instance, { obser
 }
 
 /** Plans the end of a drain. Its verification waits until the container gets requests. */
-export async function planUndrain(containerId: string, context: DeploymentContext): Promise<ChangePlan<DrainResult>> {
+export async function planUndrain(containerId: string, context: ServingContext): Promise<ChangePlan<DrainResult>> {
   const instance = await findInstance(containerId, context);
   return { ...(await planMark(instance, null, context)), verify: () => awaitServing(instance, context) };
 }
 
 /** Waits until no balancer uses the instance and its connections have closed. Rejects with `timeout` otherwise. */
-export function waitUntilIdle(instance: Instance, context: DeploymentContext): Promise<void> {
+export function waitUntilIdle(instance: Instance, context: ServingContext): Promise<void> {
   return waitAgainIfDelayed(context.engine, () => pollUntilIdle(instance, context));
 }
 
-async function pollUntilIdle(instance: Instance, context: DeploymentContext): Promise<void> {
+async function pollUntilIdle(instance: Instance, context: ServingContext): Promise<void> {
   const { observer, signal, timeoutMs } = context;
   const { name, state } = instance.container;
   if (state !== 'running') return;
@@ -98,7 +92,7 @@ async function pollUntilIdle(instance: Instance, context: DeploymentContext): Pr
 async function readUsage(
   instance: Instance,
   states: readonly ServerState[],
-  { engine, observer }: DeploymentContext,
+  { engine, observer }: ServingContext,
 ): Promise<{ readonly isIdle: boolean; readonly description: string }> {
   const { container } = instance;
   const outdated = states.find(({ state }) => state !== 'absent');

@@ -1,5 +1,5 @@
 /**
- * Keeps a rollout from leaving a balancer without servers. These checks read what HAProxy actually uses, so they also
+ * Keeps an update from leaving a balancer without servers. These checks read what HAProxy actually uses, so they also
  * cover a balancer that follows another registry, or that zkd cannot attribute to this one.
  */
 import {
@@ -7,20 +7,52 @@ import {
   findBalancers,
   findRegistryBalancers,
   readServerState,
+  selectFailing,
   type Balancer,
   type ServerState,
 } from '../balancer/index.js';
-import { describeState, hasLostNetwork, type Engine } from '../../engine/index.js';
+import { describeState, hasLostNetwork, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { nextName } from '../registry/index.js';
+import { isInstanceOf, listRegistrations, nextName, type AddressedRegistration } from '../registry/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
-import { endpointsOf, findInstance, type DeploymentContext, type Instance } from './instance.js';
+import { isGone } from './container-exits.js';
+import { endpointsOf, findInstance, findServingBalancers, type ServingContext, type Instance } from './instance.js';
 
 type Served = Pick<Instance, 'container' | 'registrations'>;
 
 export function readStates(engine: Engine, balancers: readonly Balancer[], instance: Served): Promise<ServerState[]> {
   const serving = { id: instance.container.id, endpoints: endpointsOf(instance) };
   return Promise.all(balancers.map((balancer) => readServerState(engine, balancer, serving)));
+}
+
+/** Returns the cause, by id, for each of these containers that fails the health check of one of its balancers. */
+export async function findBalancerFailures(
+  containers: readonly ContainerDetails[],
+  context: ServingContext,
+): Promise<Map<string, string>> {
+  const { engine, session, root } = context;
+  const failures = new Map<string, string>();
+  const balancers = containers.length === 0 ? [] : await findServingBalancers(context);
+  if (balancers.length === 0) return failures;
+  const listed = await listRegistrations(session, { root }, Promise.resolve(undefined));
+  const addressed = listed.registrations.filter((record): record is AddressedRegistration => record.problem === null);
+  for (const balancer of balancers) {
+    const { service } = balancer.creation;
+    const servers = containers.flatMap((container) => {
+      const registrations = addressed.filter(
+        (record) => record.service === service && record.container?.id === container.id,
+      );
+      if (registrations.length === 0 && !isInstanceOf(container, service)) return [];
+      return { id: container.id, endpoints: endpointsOf({ container, registrations }) };
+    });
+    if (servers.length === 0) continue;
+    const failing = await selectFailing(engine, balancer, servers).catch(
+      ignoreError('A balancer that has just stopped checks nothing', { only: isGone, fallback: [] }),
+    );
+    for (const { id } of failing) failures.set(id, `it fails the health check of balancer "${balancer.name}"`);
+  }
+  return failures;
 }
 
 async function findRunningBalancers(engine: Engine, { services }: Instance): Promise<Balancer[]> {
@@ -32,7 +64,7 @@ async function findRunningBalancers(engine: Engine, { services }: Instance): Pro
  * Finds the balancers of other registries that use the container which `next` replaces. They have to get the new
  * container too, although a rollout cannot update them.
  */
-export async function findInheritedBalancers(next: Instance, context: DeploymentContext): Promise<Balancer[]> {
+export async function findInheritedBalancers(next: Instance, context: ServingContext): Promise<Balancer[]> {
   const { engine, session, root } = context;
   const replaced = next.view.containers.find(({ name }) => nextName(name) === next.container.name);
   const container = replaced && (await engine.findContainer(replaced.id));
@@ -52,10 +84,7 @@ export function adviseOnInherited({ name, creation: { registry } }: Balancer): S
 }
 
 /** Returns how to repair each balancer of these services that is not running or has lost its network. */
-export async function adviseOnBrokenBalancers(
-  services: readonly string[],
-  context: DeploymentContext,
-): Promise<Advice[]> {
+export async function adviseOnBrokenBalancers(services: readonly string[], context: ServingContext): Promise<Advice[]> {
   const { engine, session, root } = context;
   const followers = await findRegistryBalancers(session, engine, context);
   return followers.flatMap(({ name, container, creation: { service, network, registry } }) => {
@@ -71,7 +100,7 @@ export async function adviseOnBrokenBalancers(
 }
 
 /** Rejects with `refused` if the container is the last working server of a balancer on this engine. */
-export async function rejectLastServer(id: string, context: DeploymentContext): Promise<void> {
+export async function rejectLastServer(id: string, context: ServingContext): Promise<void> {
   const { engine } = context;
   const instance = await findInstance(id, context);
   if (instance.container.state !== 'running') return;

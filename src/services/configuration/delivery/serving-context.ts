@@ -1,0 +1,19 @@
+/** Adapts a delivery to `serving/`, which checks and drains its containers. */
+import { withoutRepetitions, type StepObserver } from '../../../runtime/step-observer.js';
+import type { Clients } from '../../registry/index.js';
+import type { ServingContext } from '../../serving/index.js';
+import type { DeliveryRequest } from './container-update.js';
+
+/** A delivery prints one line for each container, so it shows only the warnings of the steps. */
+export async function toServingContext(clients: Clients, request: DeliveryRequest): Promise<ServingContext> {
+  const { roots, timeoutMs, isDefaultTimeout, signal } = request;
+  const observer: StepObserver = {
+    start: () => undefined,
+    end: () => undefined,
+    update: () => undefined,
+    warn: withoutRepetitions(request.onWarning),
+  };
+  const identity = await request.identify?.();
+  const root = roots.registry;
+  return { ...identity, ...clients, root, timeoutMs, isDefaultTimeout, signal, observer, drainedIds: new Set() };
+}

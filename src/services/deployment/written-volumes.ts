@@ -1,0 +1,91 @@
+/** Finds the anonymous volumes to which a container has written. Files from its image or from zkd do not count. */
+import { CONTAINER_USER_FOLDER } from '../../cluster/index.js';
+import { isAnonymousVolume, type ContainerDetails, type Engine, type FolderEntry } from '../../engine/index.js';
+import { MIB } from '../../runtime/bytes.js';
+import { listPathsOfDeliveries } from '../configuration/index.js';
+import type { DeploymentContext } from './context.js';
+import { listPassedVolumes } from './passed-volumes.js';
+
+const MAX_PREVIEW_BYTES = 64 * MIB;
+
+export interface AnonymousVolume {
+  readonly target: string;
+  readonly volume: string;
+}
+
+export function listAnonymousVolumes({ volumes }: Pick<ContainerDetails, 'volumes'>): AnonymousVolume[] {
+  const all = Object.entries(volumes).map(([target, volume]) => ({ target, volume }));
+  return all.filter(({ volume }) => isAnonymousVolume(volume));
+}
+
+/**
+ * Selects the volumes with data. Only a comparison with a temporary container of the image finds files with an old
+ * modification time, such as those of `docker cp`. A preview creates no container, and so can miss them.
+ */
+export async function selectWrittenVolumes<Volume extends AnonymousVolume>(
+  containerId: string,
+  volumes: readonly Volume[],
+  context: DeploymentContext,
+): Promise<Volume[]> {
+  const container = volumes.length > 0 ? await context.engine.findContainer(containerId) : undefined;
+  if (!container) return [];
+  const deliveredPaths = await listPathsOfDeliveries(context, container);
+  const written: Volume[] = [];
+  for (const volume of volumes)
+    if (await hasData(container, volume.target, deliveredPaths, context)) written.push(volume);
+  return written;
+}
+
+const isWithin = (folder: string, path: string): boolean => `${path}/`.startsWith(`${folder}/`);
+
+async function hasData(
+  container: ContainerDetails,
+  target: string,
+  deliveredPaths: readonly string[],
+  { engine, isPreview }: DeploymentContext,
+): Promise<boolean> {
+  const { volumes, bindMounts = [], tmpfsMounts = [] } = container;
+  if (listPassedVolumes(container).includes(volumes[target] ?? '')) return true;
+  const mounts = [...Object.keys(volumes), ...bindMounts, ...tmpfsMounts].filter((path) => path !== target);
+  const ignored = [...mounts, ...deliveredPaths, CONTAINER_USER_FOLDER].filter((path) => isWithin(target, path));
+  const isRelevant = ({ path }: FolderEntry): boolean =>
+    !ignored.some((other) => isWithin(other, path) || isWithin(path, other));
+  const image = await engine.findImage(container.imageId);
+  const createdAtMs = Math.floor(Date.parse(container.createdAt) / 1000) * 1000;
+  const recentSinceMs = Math.max(createdAtMs, image ? Date.parse(image.createdAt) : 0);
+  let original: Set<string> | undefined;
+  let sizeBytes = 0;
+  // The listing transfers each file, and the engine locks the container meanwhile, so it ends as early as possible.
+  for await (const entry of engine.listEntries(container.id, target)) {
+    if (!isRelevant(entry)) continue;
+    // Without the image, any file may be the container's own.
+    if (!image || (!entry.isDirectory && entry.modifiedAtMs >= recentSinceMs)) return true;
+    sizeBytes += entry.sizeBytes;
+    if (isPreview && sizeBytes > MAX_PREVIEW_BYTES) return false;
+    if (isPreview) continue;
+    original ??= new Set((await listEntriesOfImage(engine, container, target)).filter(isRelevant).map(summarize));
+    if (!original.delete(summarize(entry))) return true;
+  }
+  // The container has removed the remaining files of its image.
+  return original !== undefined && original.size > 0;
+}
+
+/** The time of a directory is left out, because it changes when the engine fills a volume. */
+const summarize = ({ path, isDirectory, sizeBytes, modifiedAtMs }: FolderEntry): string =>
+  JSON.stringify(isDirectory ? [path] : [path, sizeBytes, modifiedAtMs]);
+
+async function listEntriesOfImage(engine: Engine, container: ContainerDetails, folder: string): Promise<FolderEntry[]> {
+  const name = `zkd-image-of-${container.id.slice(0, 12)}`;
+  const remove = (): Promise<void> => engine.removeContainer(name, { anonymousVolumes: true });
+  // A killed rollout may have left it.
+  await remove();
+  // It is never started, but the engine requires a command.
+  const id = await engine.createContainer({ name, image: container.imageId, network: 'none', command: ['true'] });
+  try {
+    const entries: FolderEntry[] = [];
+    for await (const entry of engine.listEntries(id, folder)) entries.push(entry);
+    return entries;
+  } finally {
+    await remove();
+  }
+}

@@ -1,0 +1,24 @@
+/** Decides whether a replica works, and takes it out of service and back. Other modules import only from here. */
+export { describeRelease, listAbandonedDrains, releaseAbandonedDrains } from './abandoned-drains.js';
+export { awaitAgent, isAgentRunning } from './await-agent.js';
+export { acceptsConnections, awaitReturn, awaitServing } from './await-serving.js';
+export { adviseOnBrokenBalancers, findBalancerFailures, rejectLastServer } from './balancer-guards.js';
+export { classifyReplica, isOutOfOrder, readCondition, type Condition, type ReplicaState } from './condition.js';
+export {
+  describeExit,
+  detectCrash,
+  detectExternalStop,
+  findCrash,
+  findExit,
+  isGone,
+  isRemoved,
+  stoppedError,
+  type Crash,
+} from './container-exits.js';
+export { planDrain, planUndrain, type DrainResult } from './drain.js';
+export { findInstance, POLL_INTERVAL_MS, type Instance, type ServingContext } from './instance.js';
+export { adviseOnRollout, BEING_REPLACED, isBeingReplaced } from './last-replica.js';
+export { findOtherOwner, type Scope, type ScopeContext } from './owner.js';
+export { takeTurn, type Turn } from './take-turn.js';
+export { UpdatedReplicas, type Setback } from './updated-replicas.js';
+export { awaitComeback, waitUntilHealthy } from './wait-until-healthy.js';

@@ -1,0 +1,142 @@
+/** What a rollout does with the anonymous volumes of a service. */
+import { beforeEach, describe, expect, it } from 'vitest';
+import type { FakeContainer } from '../../fakes/fake-engine.js';
+import { useRefusedConnections } from '../../fakes/fake-host-ports.js';
+import { useQuickTime } from '../../support/run/quick-time.js';
+import { runCommand } from '../../support/run-command.js';
+import { createWorld } from '../../support/worlds/ensemble-world.js';
+import { CONNECT } from '../../support/worlds/znode-world.js';
+import { startAgent } from '../../support/worlds/registry-agent.js';
+import { createRegistryWorld, recordMutations, type RegistryWorld } from '../../support/worlds/registry-world.js';
+
+useQuickTime();
+useRefusedConnections();
+
+const ORDERS = '/data/orders';
+
+let world: RegistryWorld;
+/** Whether two running containers have ever had the same volume. */
+let hadTwoWriters: boolean;
+
+const rollout = (line: string) => world.json('rollout', `web --timeout 5s ${line}`.split(' '));
+const read = (name: string, path = ORDERS): string | undefined =>
+  world.engine.container(name).files.get(path)?.content?.toString();
+const volumeOf = (name: string): string => world.engine.container(name).volumes.get('/data') ?? '';
+const listVolumes = async (): Promise<string[]> => (await world.engine.listVolumes({})).map(({ name }) => name);
+
+function write({ files }: FakeContainer, content: string, modifiedAtMs?: number): void {
+  files.put({ path: ORDERS, content, mode: 0o644, uid: 0, gid: 0 }, modifiedAtMs);
+}
+
+beforeEach(async () => {
+  world = await createRegistryWorld();
+  hadTwoWriters = false;
+  world.engine.addImage('db:1', { volumes: ['/data'], files: { '/data/seed': 'one' } });
+  world.engine.addImage('db:2', { volumes: ['/data'], files: { '/data/seed': 'two' } });
+  world.engine.onStart = async ({ id, spec, volumes }) => {
+    const others = (await world.engine.listContainers({})).filter((other) => other.id !== id);
+    hadTwoWriters ||= others.some(
+      ({ state, volumes: own }) => state === 'running' && own['/data'] === volumes.get('/data'),
+    );
+    world.engine.setHealth(id, spec.env?.['A'] === 'broken' ? 'unhealthy' : 'healthy');
+  };
+  startAgent(world);
+  await world.json('run', '--service web --port 80 --network app --replicas 2 --wait db:1'.split(' '));
+});
+
+describe('an anonymous volume with data', () => {
+  beforeEach(() => {
+    for (const name of ['web-1', 'web-2']) write(world.engine.container(name), name);
+  });
+
+  it('goes only to the replacement of its container, in each rollout and undo', async () => {
+    for (const flags of ['--image db:2', '--env A=1 --replicas 3', '--env A=2', '--undo'])
+      expect(await rollout(flags)).toMatchObject({ exitCode: 0 });
+    expect([read('web-1'), read('web-2'), read('web-3'), hadTwoWriters]).toEqual(['web-1', 'web-2', undefined, false]);
+  });
+
+  it('stays with the old container if the new one fails', async () => {
+    const volumes = await listVolumes();
+    expect((await rollout('--env A=broken')).exitCode).not.toBe(0);
+    expect([read('web-1'), await listVolumes(), hadTwoWriters]).toEqual(['web-1', volumes, false]);
+  });
+
+  it('is recognized even if its files are older than the container', async () => {
+    write(world.engine.container('web-1'), 'copied', 1000);
+    await rollout('--image db:2');
+    expect(read('web-1')).toBe('copied');
+    expect(await world.engine.listContainers({})).toHaveLength(2);
+  });
+
+  it('makes --order start-first refuse before any change', async () => {
+    const mutations = recordMutations(world);
+    const { exitCode, document } = await rollout('--image db:2 --order start-first');
+    expect([exitCode, JSON.stringify(document)]).toEqual([12, expect.stringContaining('--renew-anon-volumes')]);
+    expect(mutations()).toEqual([]);
+  });
+
+  it('is left with --renew-anon-volumes, and the rollout warns once', async () => {
+    const volume = volumeOf('web-2');
+    const argv = 'web --image db:2 --order start-first --renew-anon-volumes'.split(' ');
+    const { exitCode, stderr } = await world.run('rollout', argv);
+    expect([exitCode, read('web-1'), stderr.match(/anonymous volume/g)?.length]).toEqual([0, undefined, 1]);
+    expect(stderr).toContain('--volume web-data:/data');
+    expect(stderr).toContain(volume.slice(0, 12));
+    expect(await listVolumes()).toContain(volume);
+  });
+
+  it('is left with a warning if --volume replaces it', async () => {
+    const { stderr } = await world.run('rollout', ['web', '--volume', 'web-data:/data']);
+    expect(stderr).toContain('do not get the files in /data');
+    expect(stderr).not.toContain('pass --volume');
+  });
+
+  it('is removed by rm --volumes after it was passed on', async () => {
+    await rollout('--image db:2');
+    const { document } = await world.json('rm', ['web', '--force', '--volumes']);
+    expect([await listVolumes(), JSON.stringify(document)]).toEqual([[], expect.stringContaining('"keptVolumes":[]')]);
+  });
+});
+
+describe('an anonymous volume with only the files of the image', () => {
+  it('is renewed without stopping a container first', async () => {
+    const { document } = await rollout('--image db:2');
+    expect([document['plan'], read('web-1', '/data/seed')]).toEqual([['replace web-1', 'replace web-2'], 'two']);
+  });
+
+  it('has no data after config sync has delivered a file to it', async () => {
+    world.znodes.put('/config/web/color', { data: 'blue' });
+    const argv = ['web', '--service', 'web', '--path', '/data/app.env', '--connect', CONNECT];
+    const checks = setInterval(() => {
+      for (const name of ['web-1', 'web-2']) world.engine.setHealth(name, 'healthy');
+    }, 500);
+    await runCommand('config:sync', argv, { ...createWorld(), engine: world.engine, znodes: world.znodes });
+    clearInterval(checks);
+    const { document } = await rollout('--image db:2');
+    expect([document['plan'], read('web-1', '/data/app.env')]).toEqual([
+      ['replace web-1', 'replace web-2'],
+      'COLOR=blue\n',
+    ]);
+  });
+
+  it('needs no temporary container in a dry run', async () => {
+    const mutations = recordMutations(world);
+    await rollout('--image db:2 --dry-run');
+    expect(mutations()).toEqual([]);
+  });
+
+  it('is kept and named if the program writes to it when it stops, and passed on for the other replicas', async () => {
+    const volume = volumeOf('web-1');
+    world.engine.onStop = (container) => {
+      if (container.spec.image === 'db:1') write(container, 'saved');
+      return 0;
+    };
+    const { exitCode, document } = await rollout('--image db:2');
+    expect([exitCode, read('web-1'), read('web-2')]).toEqual([9, undefined, 'saved']);
+    const remedy = `--name web-1 --volume ${volume}:/data`;
+    expect(JSON.stringify(document)).toContain(remedy);
+    expect(await rollout(remedy)).toMatchObject({ exitCode: 0 });
+    await rollout('--env A=1');
+    expect([read('web-1'), hadTwoWriters]).toEqual(['saved', false]);
+  });
+});

@@ -1,0 +1,57 @@
+/** `containers run --rm` on a real engine. For faults under a lock, see test/e2e/lock/job-ledger.test.ts. */
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { docker, IMAGE, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
+import { resultOf, startZkd } from '../../support/zkd.js';
+
+const ensembles = useEnsembles();
+let cluster: Cluster;
+beforeAll(async () => {
+  ({ cluster } = await ensembles.share(1));
+});
+
+const listJobs = () =>
+  docker('ps', '--all', '--quiet', '--filter', 'label=zkd.job', '--filter', `network=${cluster.network}`);
+
+describe.each([[[]], [['--lock', '/locks/job']]])('a job with the flags %j', (flags) => {
+  const start = (line: string) =>
+    startZkd(['containers', 'run', '--rm', '--cluster', cluster.name, ...flags, IMAGE, '--', 'bash', '-c', line]);
+
+  it('reaches the ensemble, and passes on its streams and its exit code', async () => {
+    const connect = 'exec 3<>/dev/tcp/${ZOOKEEPER_CONNECT/://}; echo srvr >&3; grep -o ^Mode <&3';
+    const result = resultOf(await start(`${connect}; printf 'a\\r\\nb'; printf oops >&2; exit 3`));
+    expect(result).toMatchObject({ exitCode: 3, stdout: 'Mode\na\r\nb', stderr: 'oops' });
+    expect(await listJobs()).toBe('');
+  });
+
+  it('is stopped by SIGTERM', async () => {
+    const job = start("trap 'echo stopping; exit 9' TERM; echo on; while :; do sleep 0.1; done");
+    await new Promise((resolve) => job.stdout.once('data', resolve));
+    job.kill('SIGTERM');
+    expect(resultOf(await job)).toMatchObject({ exitCode: 9, stdout: 'on\nstopping' });
+    expect(await listJobs()).toBe('');
+    await succeed(['lock', 'inspect', '/locks/job', '--check', '--cluster', cluster.name]);
+  });
+
+  it('does not wait for a stalled reader after SIGTERM', async () => {
+    const job = start("trap 'exit 9' TERM; cat /dev/zero & wait");
+    await once(job.stdout, 'data');
+    job.stdout.pause();
+    // The buffers between the container and the reader have to fill up.
+    await sleep(2000);
+    job.kill('SIGTERM');
+    expect(await once(job, 'exit')).toEqual([9, null]);
+    await job;
+    expect(await listJobs()).toBe('');
+  });
+
+  it('is removed if zkd is killed', async () => {
+    const job = start('echo on; sleep 2');
+    await new Promise((resolve) => job.stdout.once('data', resolve));
+    job.kill('SIGKILL');
+    await job;
+    await expect.poll(listJobs, { timeout: 30_000, interval: 250 }).toBe('');
+    if (flags.length > 0) await succeed(['lock', 'break', '/locks/job', '--force', '--yes', '--cluster', cluster.name]);
+  });
+});
