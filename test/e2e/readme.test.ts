@@ -20,7 +20,7 @@ it('the README works from top to bottom, and prints what it shows', async () => 
   const confirmed = shown.map((step) =>
     step.command.startsWith('zkd znode restore') ? { ...step, command: `${step.command}\ny` } : step,
   );
-  const [, ...cleanUp] = /\*\*Clean up\*\* with `([^`]+)` and `([^`]+)`/.exec(page) ?? [];
+  const [, ...cleanUp] = /\*\*Clean up\*\* with `([^`]+)`/.exec(page) ?? [];
   const steps = [...confirmed, ...cleanUp.map((command) => ({ command, shown: [] }))];
   // Other tests share the engine and the ports, and no image can be pulled.
   const failures = await followSteps(steps, { ZKD_CLUSTER_IMAGE: IMAGE, ZKD_CLIENT_PORT: 'auto', ZKD_CLUSTER: name });

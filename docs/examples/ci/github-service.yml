@@ -14,14 +14,9 @@ jobs:
           node-version: 24
       - run: npm install --global ./vendor/zkd.tgz
       - run: zkd cluster up --size 1 --client-port auto
-      - run: zkd containers agent --explicit --detach --filter "network=zkd-$ZKD_CLUSTER"
-      - run: >-
-          zkd containers run --service shop --name "$ZKD_CLUSTER-shop"
-          --port 80 --replicas 2 --wait nginx:1.28
+      - run: zkd containers run --service shop --port 80 --replicas 2 --wait nginx:1.28
       - run: zkd containers ls
       - run: zkd cluster env --format github
       - run: make test
       - if: always()
-        run: zkd cluster down "$ZKD_CLUSTER" --volumes --force
-      - if: always()
-        run: zkd containers rm shop --force --volumes --missing-ok
+        run: zkd cluster down --services --volumes
