@@ -46,15 +46,3 @@ it('an ensemble with the name of a four-letter word does not make a query a chan
   expect(await run('cluster:query', 'srvr crst')).toMatchObject({ exitCode: 0 });
   expect(await run('cluster:query', '--json crst crst')).toMatchObject({ exitCode: 2 });
 });
-
-describe.each(['cluster:ls', 'containers:ls'])('the listing of %s', (id) => {
-  it('names --output name only for -q, and keeps its stdout', async () => {
-    const { run } = await createChangeWorld();
-    const { stdout } = await run(id, '');
-    expect(await run(id, '-q')).toMatchObject({ stdout, stderr: expect.stringContaining('--output name') as string });
-    for (const flags of ['--quiet', '--quiet -q', '-q -o name', '-q -o wide', '-q --json'])
-      expect(await run(id, flags), flags).toMatchObject({ stderr: '' });
-    for (const flags of ['', '-q'])
-      expect(await run(id, flags, { env: { ZKD_QUIET: '1' } })).toMatchObject({ stderr: '' });
-  });
-});

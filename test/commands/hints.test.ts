@@ -97,7 +97,6 @@ describe('a rejected flag or argument', () => {
     ['znode find /a --format {{.Nothing}} --cluster zk', 'zkd znode find /a --cluster zk --json | jq .'],
     ['cluster ls -o go-template={{.Name}}', "--format '{{.Name}}'"],
     ['znode stat /a -o jsonpath={.path}', "--format '{{.Path}}'"],
-    ['containers ls --no-headers', "--format '{{.Service}}'"],
   ])('in "%s" gets exactly one hint, with %s', async (line, pointer) => {
     const result = await run(line);
     expect(result).toMatchObject({ exitCode: 2, stdout: '', openings: [] });

@@ -1,7 +1,7 @@
 /** `--format` takes docker's templates. test/unit/cli/template.test.ts covers the syntax and the values. */
 import { readFile } from 'node:fs/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { printsRows, takesTemplate } from '../../src/cli/output/template/commands.js';
+import { takesTemplate } from '../../src/cli/output/template/commands.js';
 import { ZkdError } from '../../src/errors.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { flagsOf, loadCommands } from '../support/commands.js';
@@ -178,14 +178,6 @@ describe('before it connects, a command rejects', () => {
     const result = await runOffline(id, `${argumentsOf(name)} --format {{.Nothing}}`);
     expect(result).toMatchObject(REJECTED);
     expect(result.stderr).toMatch(/^Error: Unknown field \.Nothing\. The fields are: \w+/);
-  });
-
-  it.each(commands.filter(printsRows))('--no-headers of $name, and shows a valid template', async ({ id, name }) => {
-    const { stderr } = await runOffline(id, `${argumentsOf(name)} --no-headers`);
-    const [, template] = /--format '(.+)'/.exec(stderr) ?? [];
-    expect(template).toMatch(/^\{\{\.\w+\}\}$/);
-    const result = await runOffline(id, `${argumentsOf(name)} --format ${template}`);
-    expect(result.stderr).not.toContain('Unknown');
   });
 
   it.each([

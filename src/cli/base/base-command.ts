@@ -34,7 +34,12 @@ type Values = Record<string, unknown>;
 export abstract class ZkdCommand<Result extends object> extends ReportingCommand {
   static override enableJsonFlag = true;
   static override baseFlags = {
-    quiet: boolean({ char: 'q', env: 'ZKD_QUIET', summary: 'Print only errors on stderr.', helpGroup: 'GLOBAL' }),
+    quiet: boolean({
+      char: 'q',
+      env: 'ZKD_QUIET',
+      summary: 'Print only errors on stderr. In a list, -q also prints only the names.',
+      helpGroup: 'GLOBAL',
+    }),
     'no-color': boolean({ summary: 'Turn off colours and animation, like NO_COLOR=1.', helpGroup: 'GLOBAL' }),
   };
   /** The exit codes that this command can return, besides those that all commands share. The help text lists them. */
@@ -74,6 +79,7 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
     const words = takesText && invocation.child ? [...argv, '--', ...invocation.child] : argv;
     const parsed = await parseInput(input as unknown as Input<F, B, A>, (adapted) => super.parse(adapted, words));
     Object.assign(parsed.flags, shell?.target.flags);
+    if (output.isNameList) Object.assign(parsed.flags, { output: 'name' });
     Object.assign(parsed.flags, this.resolveFlags(parsed.flags));
     this.input = { ...parsed.args, ...parsed.flags };
     output.suggestions.target = readTarget(invocation, env, shell?.target.forSuggestions);

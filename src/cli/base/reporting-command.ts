@@ -70,7 +70,7 @@ export abstract class ReportingCommand extends Command {
   protected override async _run<Result>(): Promise<Result> {
     const result = await super._run<Result>();
     if (!this.#template || !result) return result;
-    const chunks = this.#template.render(result, this.output.style.stdout, this.output.templateRows);
+    const chunks = this.#template.render(result, this.output.layout, this.output.templateRows);
     await this.output.writeChunks(chunks).catch((error: unknown) => this.catch(error as Error));
     return result;
   }

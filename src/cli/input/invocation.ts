@@ -112,6 +112,11 @@ export class Invocation {
     return this.isExplicit(flag) || this.variables.some((variable) => variable.flag === flag);
   }
 
+  /** Returns whether the letter of a boolean flag is on the command line. */
+  isShort(flag: string): boolean {
+    return this.#tokens.some((token) => token.flag === flag && !token.input.startsWith('--'));
+  }
+
   /** Returns whether a boolean flag is on the command line, and only as its letter. */
   isOnlyShort(flag: string): boolean {
     const tokens = this.#tokens.filter((token) => token.flag === flag);

@@ -93,6 +93,13 @@ export class Output {
     return this.#options.isJson() || this.#options.hasTemplate;
   }
 
+  /** Whether `-q` selects the format `name`, as in docker. It does so in a list, unless a flag selects another format. */
+  get isNameList(): boolean {
+    const { invocation } = this.#options;
+    const isList = invocation.accepts('no-headers');
+    return isList && invocation.isShort('quiet') && !invocation.isExplicit('output') && !this.isJson;
+  }
+
   /** Aborts when a write finds that the reader has closed stdout. */
   get readerGone(): AbortSignal {
     return this.#readerGone.signal;
@@ -144,7 +151,8 @@ export class Output {
 
   /** The colours and the width for a table on stdout. */
   get layout(): TableLayout {
-    return { style: this.style.stdout, width: widthOf(this.#context.stdout) };
+    const omitsTitles = this.#options.invocation.isExplicit('no-headers');
+    return { style: this.style.stdout, width: widthOf(this.#context.stdout), omitsTitles };
   }
 
   /**
@@ -163,7 +171,10 @@ export class Output {
       await this.#write(`${formatJson(document, 2)}\n`);
       return;
     }
-    if (format !== 'name') this.#explainShortQuiet();
+    if (this.isNameList && view.quietNames) {
+      await this.writeChunks([view.quietNames(rows)]);
+      return;
+    }
     const { listParts } = await import('../render/list.js');
     const dropped: string[] = [];
     const layout: TableLayout = { ...this.layout, onDropped: (titles) => dropped.push(...titles) };
@@ -180,14 +191,6 @@ export class Output {
       if (!(await this.writeLines(...lines))) return false;
     }
     return true;
-  }
-
-  /** Names `--output name` if the user may expect it from `-q`, as in `docker ps -q`. */
-  #explainShortQuiet(): void {
-    const { invocation } = this.#options;
-    if (!invocation.isOnlyShort('quiet') || invocation.isExplicit('output')) return;
-    if (hasQuietVariable(this.#context.env)) return;
-    this.printUrgent('-q means --quiet. To print only the names, use --output name.');
   }
 
   /**

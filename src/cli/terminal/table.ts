@@ -27,6 +27,7 @@ export interface TableLayout {
   readonly style: Style;
   /** The width that the table has to fit; `Infinity` shows all columns. */
   readonly width: number;
+  readonly omitsTitles?: boolean;
   /** Called with the titles of the dropped columns, if there are any. */
   readonly onDropped?: (titles: readonly string[]) => void;
 }
@@ -40,7 +41,7 @@ export interface TableLayout {
 export function* tableParts(
   headings: readonly Heading[],
   parts: Iterable<readonly Cells[]>,
-  { style, width, onDropped }: TableLayout,
+  { style, width, omitsTitles, onDropped }: TableLayout,
 ): Generator<string[], void, undefined> {
   const widths = headings.map(() => 1);
   const measure = (row: Cells): string[] => {
@@ -57,9 +58,9 @@ export function* tableParts(
   }
   const columns = headings.map((heading, index) => ({ ...heading, index, width: widths[index] ?? 1 }));
   const fitted = fitColumns(columns, width);
-  if (isFolded(fitted, width)) return yield* blockParts(headings, measured, style);
+  if (!omitsTitles && isFolded(fitted, width)) return yield* blockParts(headings, measured, style);
   if (fitted.dropped.length > 0) onDropped?.(fitted.dropped.map(({ title }) => title));
-  yield linesOf([titles], fitted.shown);
+  if (!omitsTitles) yield linesOf([titles], fitted.shown);
   for (const rows of measured) {
     for (let position = 0; position < rows.length; position += ROWS_PER_BATCH)
       yield linesWithNotes(rows.slice(position, position + ROWS_PER_BATCH), fitted);

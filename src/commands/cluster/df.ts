@@ -23,7 +23,7 @@ Also works on stopped members, and on the running servers of any ZooKeeper whose
     },
   ];
   static override args = clusterArgument;
-  static override flags = { output: withoutVariable(outputFlag.output) };
+  static override flags = { ...outputFlag, output: withoutVariable(outputFlag.output) };
 
   async run(): Promise<DiskUsage> {
     const { flags } = await this.parse(ClusterDf);

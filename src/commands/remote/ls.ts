@@ -26,7 +26,7 @@ export default class RemoteLs extends ZkdCommand<LsResult> {
     },
     { description: 'Print only their names', command: '<%= config.bin %> remote ls --output name' },
   ];
-  static override flags = { output: withoutVariable(outputFlag.output) };
+  static override flags = { ...outputFlag, output: withoutVariable(outputFlag.output) };
 
   async run(): Promise<LsResult> {
     const { flags } = await this.parse(RemoteLs);

@@ -17,7 +17,7 @@ const compile = (text: string, command = 'containers ls'): CompiledTemplate =>
   compileTemplate(text, { command, argv: ['--format', text], isChanging: false, isStream: false });
 
 const render = (text: string, containers: readonly object[] = [ROW]): string[] =>
-  [...compile(text).render({ containers }, PLAIN_STYLE)].flat();
+  [...compile(text).render({ containers }, { style: PLAIN_STYLE, width: Infinity })].flat();
 
 describe('a template', () => {
   it.each([

@@ -1,5 +1,5 @@
 /** Flags for the output format. */
-import { option } from '@oclif/core/flags';
+import { boolean, option } from '@oclif/core/flags';
 
 export const OUTPUT_FORMATS = ['table', 'wide', 'name', 'json', 'yaml'] as const;
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
@@ -10,6 +10,7 @@ export function hasJsonFlag(argv: readonly string[]): boolean {
   return (separatorIndex === -1 ? argv : argv.slice(0, separatorIndex)).includes('--json');
 }
 
+/** The flags of every list. */
 export const outputFlag = {
   output: option({
     options: OUTPUT_FORMATS,
@@ -18,4 +19,5 @@ export const outputFlag = {
     default: 'table',
     summary: 'Output format. "name" prints one name per line.',
   })(),
+  'no-headers': boolean({ summary: 'Omit the titles of the columns.' }),
 };

@@ -2,7 +2,7 @@
 import { ZkdError } from '../../../errors.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import { suggestJq, USE_JQ } from '../../hints/template.js';
-import type { Style } from '../../terminal/style.js';
+import type { TableLayout } from '../../terminal/table.js';
 import { findDot, resolvePath, type Fields } from './fields.js';
 import { templateParts } from './render.js';
 import { findJqFilter, findRequiredFlags, readRows } from './rows.js';
@@ -20,7 +20,7 @@ export interface CompiledTemplate {
   /** The boolean flags that the command needs to provide the template's fields. */
   readonly requiredFlags: readonly string[];
   /** Yields the output in chunks of lines. `rows` replace those of the document. */
-  readonly render: (document: object, style: Style, rows?: readonly unknown[]) => Iterable<readonly string[]>;
+  readonly render: (document: object, layout: TableLayout, rows?: readonly unknown[]) => Iterable<readonly string[]>;
 }
 
 /** Throws `usage` if the template is invalid, or if this call of the command cannot have one. */
@@ -36,7 +36,7 @@ export function compileTemplate(text: string, call: TemplateCall): CompiledTempl
   const fields = template.parts.flatMap((part) => (typeof part === 'string' ? [] : part.path.slice(0, 1)));
   return {
     requiredFlags: findRequiredFlags(command, fields),
-    render: (document, style, rows) => templateParts(template, rows ?? readRows(command, dot, document), style),
+    render: (document, layout, rows) => templateParts(template, rows ?? readRows(command, dot, document), layout),
   };
 }
 

@@ -1,20 +1,27 @@
 /** Fills in a template whose fields have been checked. Pure. */
 import { escapeField, formatJson } from '../../../runtime/text/encode-text.js';
 import { partsOf } from '../../render/list.js';
-import type { Style } from '../../terminal/style.js';
-import { tableParts } from '../../terminal/table.js';
+import { tableParts, type TableLayout } from '../../terminal/table.js';
 import type { Action, Template } from './syntax.js';
 
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null;
 
 /** Yields the output in chunks of lines. Only the template itself can start a line or a column. */
-export function* templateParts(template: Template, rows: readonly unknown[], style: Style): Generator<string[], void> {
-  if (template.isTable) yield* templateTableParts(template, rows, style);
+export function* templateParts(
+  template: Template,
+  rows: readonly unknown[],
+  layout: TableLayout,
+): Generator<string[], void> {
+  if (template.isTable) yield* templateTableParts(template, rows, layout);
   else for (const part of partsOf(rows)) yield renderRows(template, part);
 }
 
-function* templateTableParts(template: Template, rows: readonly unknown[], style: Style): Generator<string[], void> {
+function* templateTableParts(
+  template: Template,
+  rows: readonly unknown[],
+  layout: TableLayout,
+): Generator<string[], void> {
   const header = fillIn(template, formatTitle);
   const columnCount = Math.max(...header.map((line) => line.split('\t').length));
   const splitCells = (line: string): string[] => {
@@ -24,7 +31,7 @@ function* templateTableParts(template: Template, rows: readonly unknown[], style
   const [titles = [], ...otherTitles] = header.map(splitCells);
   const headings = titles.map((title) => ({ title }));
   const cells = Array.from(partsOf(rows), (part) => renderRows(template, part).map(splitCells));
-  yield* tableParts(headings, [otherTitles, ...cells], { style, width: Infinity });
+  yield* tableParts(headings, [layout.omitsTitles ? [] : otherTitles, ...cells], { ...layout, width: Infinity });
 }
 
 function renderRows(template: Template, rows: readonly unknown[]): string[] {
