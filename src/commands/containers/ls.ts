@@ -7,14 +7,13 @@ import { describeEmptyRegistry, type EmptyRegistry } from '../../cli/render/empt
 import { describeUnregistered } from '../../cli/render/unregistered.js';
 import { NO_EXPLANATION, readListing, type RegistryListing } from '../../cli/shared/registry-listing.js';
 import { warnIfChrootIsMissing } from '../../cli/target/missing-chroot.js';
-import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { advice, cmd } from '../../runtime/text/suggestion.js';
 import {
   listAllContainers,
   listEvidentlyUnregistered,
   readRegistry,
   startAgentCommand,
+  viewEngine,
   withTags,
   type Explanation,
   type Registration,
@@ -56,7 +55,6 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
   async run(): Promise<LsResult> {
     const { args, flags } = await this.parse(ContainersLs);
     const { tag: tags = [] } = flags;
-    if (flags.all) this.#rejectShortQuiet();
     const query = { root: flags.root, service: args.service };
     const listing = await this.sessions.run((session) => this.#list(session, query, flags.all));
     const containers = withTags(listing.registrations, tags);
@@ -74,19 +72,10 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     return result;
   }
 
-  /** Rejects the `-aq` of `docker ps`, whose caller would pass the words of a table to another command. */
-  #rejectShortQuiet(): void {
-    if (!this.invocation.isOnlyShort('quiet') || ['output', 'format'].some(this.invocation.isExplicit)) return;
-    throw new ZkdError('usage', '-aq does not print ids, because -q means --quiet', {
-      suggestions: [
-        advice`To list the services: ${cmd`zkd containers ls --all --format ${'{{.Service}}'}`} | sort -u`,
-        advice`To list the instances and the other containers: ${cmd`zkd containers ls --all --output name`}`,
-      ],
-    });
-  }
-
   async #list(session: ZooKeeperSession, query: RegistryQuery, isAll: boolean): Promise<ExplainedListing> {
-    const listing = await readListing(session, query, this.engineView(), this.output);
+    // Without the engine, the result of -q would be an empty list that looks like a success.
+    const view = this.output.isNameList ? viewEngine(await this.engine()) : this.engineView();
+    const listing = await readListing(session, query, view, this.output);
     const { registrations } = listing;
     if (registrations.length === 0) await warnIfChrootIsMissing(session, this.output);
     const found = isAll

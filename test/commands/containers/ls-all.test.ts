@@ -1,5 +1,6 @@
 /** The flags of `containers ls` that users know from docker. */
 import { beforeEach, describe, expect, it } from 'vitest';
+import { ZkdError } from '../../../src/errors.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { FakeZooKeeper } from '../../fakes/fake-session.js';
 import { runCommand, type RunOptions, type RunResult } from '../../support/run-command.js';
@@ -94,14 +95,32 @@ it('a template gets the rows of --all, with their causes', async () => {
   expect(rows).toContainEqual(expect.stringMatching(/^api,api-2,.*exit code 3/));
 });
 
-describe('containers ls with -a and -q', () => {
-  it.each(['-aq', '-qa', '--all -q'])('is a usage error that shows how to list the services: %s', async (flags) => {
-    const result = await zkd(`ls ${flags}`);
-    expect(result).toMatchObject({ exitCode: 2, stdout: '', sessions: [] });
-    expect(result.stderr).toContain("To list the services: zkd containers ls --all --format '{{.Service}}'");
+describe('containers ls -q', () => {
+  it.each(['-aq', '-qa', '--all -q'])('prints the names of all containers with %s', async (flags) => {
+    expect(await zkd(`ls ${flags}`)).toMatchObject({
+      exitCode: 0,
+      stdout: 'api-1\napi-2\nweb-1\nstopped\n',
+      stderr: '',
+    });
   });
 
-  it.each(['-aq --output name', '-aq -o table', '-a --quiet', '-q'])('prints the list for %s', async (flags) => {
+  it('prints a container once, and none of another engine', async () => {
+    const record = world.znodes.text('/docker/web/one') ?? '';
+    const { id: engineId } = await world.engine.identify();
+    world.znodes.put('/docker/admin/one', { data: record });
+    world.znodes.put('/docker/web/two', { data: record.replace(engineId, 'other').replaceAll('web-1', 'remote-1') });
+    world.znodes.put('/docker/web/vm', { data: '{"host":"10.9.9.9","port":80}' });
+    expect((await zkd('ls')).stdout).toContain('remote-1');
+    expect(await zkd('ls -q')).toMatchObject({ exitCode: 0, stdout: 'web-1\n' });
+  });
+
+  it('fails without the engine, instead of printing an empty list', async () => {
+    const noEngine = new ZkdError('engine-unavailable', 'No engine');
+    const result = await runCommand('containers:ls', ['-q', '--connect', '127.0.0.1:2181'], noEngine);
+    expect(result).toMatchObject({ exitCode: 5, stdout: '' });
+  });
+
+  it.each(['-aq --output name', '-aq -o table', '-a --quiet'])('keeps the instances for %s', async (flags) => {
     expect(await zkd(`ls ${flags}`)).toMatchObject({ exitCode: 0, stdout: containing('one') });
   });
 });
