@@ -92,26 +92,14 @@ describe('a rejected flag or argument', () => {
     ['znode find / -mtime +30', '--older-than'],
     ['znode find / -iname a', 'both cases'],
     ['znode set -s /a x', 'add --json'],
-    ['znode find /a --format {{.Path}}', "zkd znode find /a --json | jq -r '.path'"],
-    ['znode watch /a --format={{.Type}}:{{.Path}}', String.raw`jq -r '. | "\(.type):\(.path)"'`],
-    ['znode find /a --format {{.Nothing}} --cluster zk', 'zkd znode find /a --cluster zk --json | jq .'],
-    ['cluster ls -o go-template={{.Name}}', "--format '{{.Name}}'"],
-    ['znode stat /a -o jsonpath={.path}', "--format '{{.Path}}'"],
+    ['znode find /a --format {{.Path}}', 'takes no template. Use --json, and filter it with jq'],
+    ['znode watch /a --format={{.Type}}:{{.Path}}', 'takes no template'],
+    ['cluster ls -o go-template={{.Name}}', "--format '{{.FIELD}}'"],
+    ['znode stat /a -o jsonpath={.path}', "--format '{{.FIELD}}'"],
   ])('in "%s" gets exactly one hint, with %s', async (line, pointer) => {
     const result = await run(line);
     expect(result).toMatchObject({ exitCode: 2, stdout: '', openings: [] });
     expect(suggestionsOf(result)).toEqual([expect.stringContaining(pointer), expect.stringMatching(/ --help$/)]);
-  });
-
-  it.each([
-    'znode find /a --delete --yes --format {{.Path}}',
-    'znode find /a -delete --format {{.Path}}',
-    'cluster down zk --format {{.Cluster}}',
-    'config render a.hbs --out=a.conf --format {{.Path}}',
-    'cluster logs --yes --format {{.Line}}',
-  ])('in "%s" is not repeated, because the line can make changes', async (line) => {
-    const [hint] = suggestionsOf(await run(line));
-    expect(hint).toBe('This command takes no template. Use --json, and filter it with jq');
   });
 
   it('is not told to use the opposite of a flag', async () => {

@@ -53,6 +53,7 @@ describe('a template', () => {
   it.each([
     ['cluster:status', '--format {{.Healthy}}', 'true\n'],
     ['cluster:inspect', '-f {{.Settings.Size}}', '3\n'],
+    ['cluster:inspect', '-f {{.Connect}}', '127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183\n'],
     ['cluster:env', '--format {{.zkd_cluster}}', 'zk\n'],
     ['config:get', 'shop/url --format {{.Value}}', 'old\n'],
     ['leader:inspect', '/leaders/cron --format {{.Election.Path}}', '/leaders/cron\n'],
@@ -181,14 +182,13 @@ describe('before it connects, a command rejects', () => {
   });
 
   it.each([
-    ['containers:ls', 'web --format {{range\t.Tags}} --cluster zk', "ls web --cluster zk --json | jq '.containers[]'"],
-    ['lock:inspect', '/a -f {{if\t.Lock.Held}}', 'zkd lock inspect /a --json | jq .'],
-    ['znode:ls', '/a --format={{.Name', 'zkd znode ls /a --json | jq .'],
-    ['cluster:status', '--watch --format {{.Healthy}}', 'zkd cluster status --watch --json | jq .'],
-  ])('%s %s, and shows the form with jq', async (id, line, form) => {
+    ['containers:ls', 'web --format {{range\t.Tags}} --cluster zk'],
+    ['lock:inspect', '/a -f {{if\t.Lock.Held}}'],
+    ['cluster:status', '--watch --format {{.Healthy}}'],
+  ])('%s %s, and suggests jq', async (id, line) => {
     const result = await runOffline(id, line);
     expect(result).toMatchObject(REJECTED);
-    expect(result.stderr).toContain(form);
+    expect(result.stderr).toContain('Use --json, and filter it with jq');
   });
 
   it.each([

@@ -141,9 +141,9 @@ export abstract class ReportingCommand extends Command {
   protected async prepareTemplate(isChanging: boolean): Promise<readonly string[]> {
     if (!this.#templateFlag) return [];
     const { compileTemplate } = await import('../output/template/compile.js');
-    const { invocation, argv, isStream } = this;
+    const { invocation, isStream } = this;
     const text = invocation.explicitValueOf('format') ?? '';
-    this.#template = compileTemplate(text, { command: invocation.command, argv, isChanging, isStream });
+    this.#template = compileTemplate(text, { command: invocation.command, isChanging, isStream });
     return this.#template.requiredFlags;
   }
 

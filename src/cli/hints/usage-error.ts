@@ -12,7 +12,7 @@ import { explainVariables } from './table/variable-advice.js';
 import { takesEnsembleSettings, type CommandSummary } from './table/scope.js';
 import { findCommandFacts } from '../command-table/find.js';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
-import { findHeaderHint, findTemplateHint } from './template.js';
+import { findTemplateHint } from './template.js';
 
 /** The flags of `docker run` that take no value. The word after any other unknown flag counts as that flag's value. */
 const FLAG_WITHOUT_VALUE = /^(-[dit]+|--detach|--rm)$/;
@@ -31,7 +31,7 @@ export function findHints(error: unknown, command: CommandSummary, argv: readonl
     for (const text of explainVariables(variables)) hints.set(text, text);
     if (variables.length > 0) continue;
     const flagHint = findFlagHint(flag, command) ?? findPrefixHint(flag, command);
-    const hint = flagHint?.suggest(flag) ?? findHeaderHint(flag, command);
+    const hint = flagHint?.suggest(flag);
     const sibling = findSiblingCommand(flag, command);
     if (hint) hints.set(flag, hint);
     // The flag is not the key, so that similar flags are suggested, too.

@@ -1,7 +1,8 @@
 /** Generates the table against which the templates of `--format` are checked. */
 import type { CommandSummary } from '../../../src/cli/hints/table/scope.js';
 import { printsRows, takesTemplate } from '../../../src/cli/output/template/commands.js';
-import type { Dot, Fields, FieldType } from '../../../src/cli/output/template/fields.js';
+import type { Dot } from '../../../src/cli/output/template/fields.js';
+import type { Fields, FieldType } from '../../../src/cli/output/template/nearest-fields.js';
 import { bare, partsOf, typeOf, type Shapes, type Type } from './json-shapes.js';
 
 /** Returns the type of each field that any of the objects has. */

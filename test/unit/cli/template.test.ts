@@ -14,7 +14,7 @@ const ROW = {
 };
 
 const compile = (text: string, command = 'containers ls'): CompiledTemplate =>
-  compileTemplate(text, { command, argv: ['--format', text], isChanging: false, isStream: false });
+  compileTemplate(text, { command, isChanging: false, isStream: false });
 
 const render = (text: string, containers: readonly object[] = [ROW]): string[] =>
   [...compile(text).render({ containers }, { style: PLAIN_STYLE, width: Infinity })].flat();
@@ -78,14 +78,14 @@ describe('a template', () => {
     '{{Id}}',
     '{{.Id.}}',
     '{{}}',
-    '{{.Id',
     '{{.Tags.Name}}',
-    '{{.Port.Number}}',
-    '{{.Metadata.zone.name}}',
-    '{{.constructor}}',
   ])('%s is a usage error that suggests jq', (text) => {
-    const suggestions = [expect.toSatisfy((hint) => String(hint).includes("--json | jq '.containers[]'"))];
+    const suggestions = ['Use --json, and filter it with jq'];
     expect(() => compile(text)).toThrow(expect.objectContaining({ code: 'usage', suggestions }));
+  });
+
+  it.each(['{{.Id', '{{.Metadata.zone.name}}', '{{.constructor}}'])('%s is a usage error', (text) => {
+    expect(() => compile(text)).toThrow(expect.objectContaining({ code: 'usage' }));
   });
 
   it('lists the fields of the object that lacks a nested field', () => {
@@ -93,7 +93,13 @@ describe('a template', () => {
   });
 
   it.each([
-    ['containers ls', '{{.Names}}', '{{.name}}'],
+    ['containers ls', '{{.Names}}', '{{.name}} or {{.container.name}}'],
+    ['containers ls', '{{.Config.Image}}', '{{.container.image}}'],
+    ['containers ls', '{{.NetworkSettings.IPAddress}}', '{{.address}}'],
+    ['containers ls', '{{.Port.Number}}', '{{.port}}'],
+    ['containers ls', '{{.Contianer}}', '{{.container}}'],
+    ['cluster ls', '{{.ConnectString}}', '{{.connect}}'],
+    ['cluster ps', '{{.State.Status}}', '{{.state}}'],
     ['znode stat', '{{.Version}}', '{{.stat.version}}'],
   ])('of %s with %s gets the suggestion %s', (command, text, guess) => {
     expect(() => compile(text, command)).toThrow(expect.objectContaining({ suggestions: [`Did you mean ${guess}?`] }));

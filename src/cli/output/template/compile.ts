@@ -1,17 +1,16 @@
 /** Turns the template of a command line into a function that formats the command's JSON document. Pure. */
 import { ZkdError } from '../../../errors.js';
-import type { Suggestion } from '../../../runtime/text/suggestion.js';
-import { suggestJq, USE_JQ } from '../../hints/template.js';
 import type { TableLayout } from '../../terminal/table.js';
-import { findDot, resolvePath, type Fields } from './fields.js';
+import { findDot, resolvePath } from './fields.js';
+import { USE_JQ } from './flag.js';
+import type { Fields } from './nearest-fields.js';
 import { templateParts } from './render.js';
-import { findJqFilter, findRequiredFlags, readRows } from './rows.js';
+import { findRequiredFlags, readRows } from './rows.js';
 import { parseTemplate, type Template } from './syntax.js';
 
 interface TemplateCall {
   /** The name of the command, such as `containers ls`. */
   readonly command: string;
-  readonly argv: readonly string[];
   readonly isChanging: boolean;
   readonly isStream: boolean;
 }
@@ -25,14 +24,13 @@ export interface CompiledTemplate {
 
 /** Throws `usage` if the template is invalid, or if this call of the command cannot have one. */
 export function compileTemplate(text: string, call: TemplateCall): CompiledTemplate {
-  const { command, argv } = call;
+  const { command } = call;
   if (call.isChanging)
     throw new ZkdError('usage', 'A template cannot be used in a command that makes changes', { suggestions: [USE_JQ] });
-  const dot = findDot(command);
-  const jq = suggestJq(command, argv, findJqFilter(command, dot));
   if (call.isStream)
-    throw new ZkdError('usage', 'A template cannot be used in a command that keeps running', { suggestions: [jq] });
-  const template = readTemplate(text, dot.fields, jq);
+    throw new ZkdError('usage', 'A template cannot be used in a command that keeps running', { suggestions: [USE_JQ] });
+  const dot = findDot(command);
+  const template = readTemplate(text, dot.fields);
   const fields = template.parts.flatMap((part) => (typeof part === 'string' ? [] : part.path.slice(0, 1)));
   return {
     requiredFlags: findRequiredFlags(command, fields),
@@ -40,16 +38,11 @@ export function compileTemplate(text: string, call: TemplateCall): CompiledTempl
   };
 }
 
-/** Parses a template and checks its fields. An error that has no better suggestion gets the one for jq. */
-function readTemplate(text: string, fields: Fields, jq: Suggestion): Template {
-  try {
-    const { isTable, parts } = parseTemplate(text);
-    const resolved = parts.map((part) =>
-      typeof part === 'string' ? part : { ...part, path: resolvePath(part.path, fields) },
-    );
-    return { isTable, parts: resolved };
-  } catch (error) {
-    if (!(error instanceof ZkdError) || error.suggestions.length > 0) throw error;
-    throw error.with({ suggestions: [jq] });
-  }
+/** Parses a template and checks its fields. */
+function readTemplate(text: string, fields: Fields): Template {
+  const { isTable, parts } = parseTemplate(text);
+  const resolved = parts.map((part) =>
+    typeof part === 'string' ? part : { ...part, path: resolvePath(part.path, fields) },
+  );
+  return { isTable, parts: resolved };
 }

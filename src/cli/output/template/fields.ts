@@ -4,16 +4,9 @@
  */
 import { ZkdError } from '../../../errors.js';
 import { formatList } from '../../../runtime/text/plural.js';
-import { findSimilarWords } from '../../../runtime/text/similar-words.js';
 import table from './fields.json' with { type: 'json' };
-
-/** The fields of an object, or the kind of a value without fields: `value` or `list`. */
-export type FieldType = string | Fields;
-
-/** A map has the single field `*`. */
-export interface Fields {
-  readonly [name: string]: FieldType;
-}
+import { USE_JQ } from './flag.js';
+import { ANY_KEY, findNearestFields, type Fields, type FieldType } from './nearest-fields.js';
 
 /** What the dot of a template stands for. */
 export interface Dot {
@@ -21,8 +14,6 @@ export interface Dot {
   readonly rows?: string;
   readonly fields: Fields;
 }
-
-const ANY_KEY = '*';
 
 /** The fields of rows that a command provides itself. A row of `containers ls --all` may have a cause. */
 const FIELDS_BEYOND_JSON: Readonly<Record<string, Fields>> = { 'containers ls': { cause: 'value' } };
@@ -44,34 +35,32 @@ export function resolvePath(path: readonly string[], fields: Fields): string[] {
   const resolved: string[] = [];
   let type: FieldType = fields;
   for (const name of path) {
-    if (typeof type === 'string') throw noFieldsError(resolved, name, type);
+    if (typeof type === 'string') throw noFieldsError(resolved, name, type, suggestNearest(path, fields));
     const known: string | undefined = ANY_KEY in type ? ANY_KEY : findName(type, name);
-    if (known === undefined) throw unknownFieldError(resolved, name, type);
+    if (known === undefined)
+      throw unknownFieldError(resolved, name, type, suggestNearest(path.slice(resolved.length), fields));
     resolved.push(known === ANY_KEY ? name : known);
     type = type[known] as FieldType;
   }
   return resolved;
 }
 
-function noFieldsError(parent: readonly string[], name: string, kind: string): ZkdError {
-  const reason = kind === 'list' ? 'is a list' : 'has no fields';
-  return new ZkdError('usage', `Unknown field ${formatPath([...parent, name])}: ${formatPath(parent)} ${reason}`);
+function noFieldsError(parent: readonly string[], name: string, kind: string, nearest: string[]): ZkdError {
+  const isList = kind === 'list';
+  const reason = isList ? 'is a list' : 'has no fields';
+  return new ZkdError('usage', `Unknown field ${formatPath([...parent, name])}: ${formatPath(parent)} ${reason}`, {
+    suggestions: isList ? [USE_JQ] : nearest,
+  });
 }
 
-function unknownFieldError(parent: readonly string[], name: string, fields: Fields): ZkdError {
+function unknownFieldError(parent: readonly string[], name: string, fields: Fields, nearest: string[]): ZkdError {
   const owner = parent.length === 0 ? '' : ` of ${formatPath(parent)}`;
   const names = Object.keys(fields).join(', ');
   const message = `Unknown field ${formatPath([...parent, name])}. The fields${owner} are: ${names}`;
-  const guesses = guessPaths(name, fields).map((path) => `{{${formatPath([...parent, ...path])}}}`);
-  const suggestions = guesses.length > 0 ? [`Did you mean ${formatList(guesses, 'or')}?`] : [];
-  return new ZkdError('usage', message, { suggestions });
+  return new ZkdError('usage', message, { suggestions: nearest });
 }
 
-/** Returns the fields of this name that are one level deeper, or else those with a similar name. */
-function guessPaths(name: string, fields: Fields): string[][] {
-  const nested = Object.entries(fields).flatMap(([parent, type]) => {
-    const known = typeof type === 'string' ? undefined : findName(type, name);
-    return known === undefined ? [] : [[parent, known]];
-  });
-  return nested.length > 0 ? nested : findSimilarWords(name, Object.keys(fields)).map((similar) => [similar]);
+function suggestNearest(path: readonly string[], fields: Fields): string[] {
+  const guesses = findNearestFields(path, fields).map((nearest) => `{{${formatPath(nearest)}}}`);
+  return guesses.length > 0 ? [`Did you mean ${formatList(guesses, 'or')}?`] : [];
 }

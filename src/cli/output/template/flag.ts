@@ -7,6 +7,8 @@ import type { CommandSummary } from '../../hints/table/scope.js';
 import type { FlagDefinition } from '../../input/invocation.js';
 import { takesTemplate } from './commands.js';
 
+export const USE_JQ = 'Use --json, and filter it with jq';
+
 const FLAG = /^(?:--format|-f)$/;
 const FLAG_WITH_VALUE = /^(?:--format=|-f)/;
 

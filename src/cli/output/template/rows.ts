@@ -25,11 +25,6 @@ export function readRows(command: string, { rows }: Dot, document: object): read
   return listOf(ROW_READERS[command]?.(fields) ?? fields[rows]);
 }
 
-/** Returns the filter of jq for the rows, or for the document if no single field always has them. */
-export function findJqFilter(command: string, { rows }: Dot): string {
-  return rows === undefined || command in ROW_READERS ? '.' : `'.${rows}[]'`;
-}
-
 export function findRequiredFlags(command: string, fields: readonly string[]): string[] {
   return fields.flatMap((field) => FLAGS_BY_FIELD[command]?.[field] ?? []);
 }

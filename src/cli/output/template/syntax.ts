@@ -1,5 +1,6 @@
 /** Parses the supported part of docker's templates: fields, `json`, `\t`, `\n` and the prefix `table`. Pure. */
 import { ZkdError } from '../../../errors.js';
+import { USE_JQ } from './flag.js';
 
 /** `{{.a.b}}` or `{{json .a.b}}`. The path of the dot itself is empty. */
 export interface Action {
@@ -31,6 +32,8 @@ function parseAction(text: string): Action {
   if (!text.endsWith('}}')) throw new ZkdError('usage', `The template has no "}}" after "${text}"`);
   const { json, path } = SUPPORTED_ACTION.exec(text)?.groups ?? {};
   if (path === undefined)
-    throw new ZkdError('usage', `"${text}" is not supported: a template can have only {{.FIELD}} and {{json .FIELD}}`);
+    throw new ZkdError('usage', `"${text}" is not supported: a template can have only {{.FIELD}} and {{json .FIELD}}`, {
+      suggestions: [USE_JQ],
+    });
   return { path: path.split('.').filter(Boolean), isJson: json !== undefined };
 }
