@@ -5,12 +5,17 @@ import { formatSpecFile } from '../model/format-spec-file.js';
 import { firstPort } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { Settings } from '../model/settings.js';
+import { describeAddresses } from '../observe/addresses.js';
 import { noSuchEnsemble, observe } from '../observe/observe.js';
 import { findUnfinishedChanges, formatUnfinished } from '../health/status/unfinished.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 
 export interface ClusterSettings {
   readonly name: string;
+  /** The connection string with the published ports. */
+  readonly connect: string;
+  /** The connection string for containers on the ensemble's network. */
+  readonly internalConnect: string;
   readonly settings: Settings;
   /** The zoo.cfg entries for these settings, without the super user's digest and the members' addresses. */
   readonly zooCfg: Readonly<Record<string, string>>;
@@ -34,14 +39,15 @@ export async function inspectEnsemble(engine: Engine, name: string): Promise<Ins
   const { record } = observed;
   if (!record) throw noSuchEnsemble(name);
   const settings = effectiveSettings(record);
-  const document = { name, settings, zooCfg: zooCfgSettings(record) };
+  const { connect, internalConnect } = describeAddresses(observed, engine.endpoint);
+  const document = { name, connect, internalConnect, settings, zooCfg: zooCfgSettings(record) };
   const { text, rejected } = await formatSpecFile(document);
   const warnings = [
     ...rejected.map((field) => `"${field}" is commented out, because a file cannot contain its value`),
     ...findUnfinishedChanges(observed).map(formatUnfinished),
     ...(record.security?.goal === 'both' ? [PLAIN_CLIENTS_WARNING] : []),
   ];
-  return { document, file: text, warnings };
+  return { document, file: `# connect: ${connect}\n${text}`, warnings };
 }
 
 const PLAIN_CLIENTS_WARNING =

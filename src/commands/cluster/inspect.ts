@@ -7,10 +7,14 @@ export default class ClusterInspect extends ClusterCommand<ClusterSettings> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'refused'];
   static override summary = 'Print the settings of an ensemble as a file for "cluster up --file".';
   static override description =
-    'Prints every setting as YAML, including the defaults, and no secrets. It also works while the ensemble is down. It does not show changes that you made by hand inside a member.';
+    'Prints every setting as YAML, including the defaults, and no secrets. A comment has the connection string. It also works while the ensemble is down. It does not show changes that you made by hand inside a member.';
   static override examples = [
     { description: 'Print the settings as YAML', command: '<%= config.bin %> cluster inspect zk' },
     { description: 'Print them as JSON, for a script', command: '<%= config.bin %> cluster inspect zk --json' },
+    {
+      description: 'Print the connection string',
+      command: "<%= config.bin %> cluster inspect zk --format '{{.connect}}'",
+    },
   ];
   static override args = clusterArgument;
 
