@@ -24,6 +24,11 @@ const PRODUCTION_COMMANDS: readonly string[] = [
   'zkd znode restore /app --deleted --kube prod/zk',
 ];
 
+/** Sends readers elsewhere if the name of a topic also has another meaning. */
+const TOPIC_NOTES: Readonly<Record<string, string>> = {
+  leader: 'These are the elections of applications. To see which server leads the ensemble, run "zkd cluster status".',
+};
+
 const toRow = ({ name, summary }: TopicHelp): Row => [name, summary.replace(/\.$/, '')];
 
 export function rootPage({ commands, topics, sharedFlags }: Catalogue): Page {
@@ -52,6 +57,7 @@ export function topicPage({ name, summary }: TopicHelp, catalogue: Catalogue): P
   const groups = groupByTask(catalogue, name);
   return [
     { text: `${summary}.` },
+    { text: TOPIC_NOTES[name] ?? '' },
     { title: 'USAGE', lines: [`zkd ${name} COMMAND`] },
     ...groups.map(({ title, commands }) => ({ title: title.toUpperCase(), rows: commands.map(toRow) })),
     {

@@ -13,6 +13,7 @@ export const NO_LOCKS: EmptyList = {
 };
 
 export const NO_ELECTIONS: EmptyList = {
-  explanation: 'No election was found. An election exists only while it has a candidate',
+  explanation:
+    'No election was found. An election exists only while it has a candidate. For the leader of the servers, use "zkd cluster status"',
   next: cmd`zkd leader run /leaders/demo -- sleep 60`,
 };
