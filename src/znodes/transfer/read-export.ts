@@ -6,6 +6,7 @@ import { detectUtf16 } from '../../runtime/text/decode-text.js';
 import { parentPath } from '../../zookeeper/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { decompressExport } from './compressed-export.js';
+import { findOtherExportError, mayBeOtherExport } from './other-exports.js';
 import { invalidExportError, parseLine, type TreeHeader, type TreeRecord } from './record-format.js';
 import { comparePaths, isWithin } from '../tree/tree-path.js';
 import { MIB } from '../../runtime/bytes.js';
@@ -42,9 +43,24 @@ async function parseExport(chunks: Bytes): Promise<TreeExport> {
   const lines = splitLines(chunks);
   const first = await lines.next();
   if (first.done === true) throw invalidExportError('The export is empty', 1);
+  if (mayBeOtherExport(first.value.text)) await rejectOtherExport(first.value.text, lines);
   const line = parseLine(first.value.text, 1);
   if (line.type !== 'header') throw invalidExportError('The export does not start with its header', 1);
   return { header: line, records: parseRecords(lines) };
+}
+
+/** The number of lines within which the header of a reformatted export names its format, even with sorted fields. */
+const MAX_HEADER_LINES = 8;
+
+/** Call this only for a first line that is no header, because it consumes the next lines. */
+async function rejectOtherExport(firstLine: string, lines: AsyncIterable<Line>): Promise<void> {
+  const start = [firstLine];
+  for await (const { text } of lines) {
+    start.push(text);
+    if (start.length === MAX_HEADER_LINES) break;
+  }
+  const error = findOtherExportError(start);
+  if (error) throw error;
 }
 
 interface Line {

@@ -59,7 +59,7 @@ export type TreeLine =
 /** A sentinel for empty data in an export that does not state whether the data was null. Compare it with `===`. */
 export const EMPTY_OR_NULL: Buffer = Buffer.alloc(0);
 
-const FORMAT = 'zkd-znodes';
+export const FORMAT = 'zkd-znodes';
 const VERSION = 1;
 
 export function formatHeader({ root, exportedAt, firstZxid, ephemerals, parents }: TreeHeader): string {
