@@ -318,3 +318,24 @@ describe('config render --dry-run', () => {
     expect(await render('--dry-run')).toMatchObject({ exitCode: 2, stdout: '' });
   });
 });
+
+describe('a template of confd', () => {
+  it.each([
+    'port {{getv "/web/port"}}',
+    '{{range getvs "/web/*"}}server {{.}};{{end}}',
+    '{{with get "/web/port"}}{{.Value}}{{end}}',
+    '{{if exists "/web/port"}}on{{end}}',
+    '{{$data := json (getv "/web/port")}}',
+    '{{- getenv "HOME" -}}',
+  ])("is said to have Go's syntax: %s", async (input) => {
+    const { exitCode, stderr } = await world.run('render', ['-'], { input });
+    expect(exitCode).toBe(2);
+    expect(stderr).toContain("Go's syntax, as in confd");
+  });
+
+  it('is not assumed for a mistake in Handlebars', async () => {
+    const { exitCode, stderr } = await world.run('render', ['-'], { input: '{{#if (get "web/port")}}{{/each}}' });
+    expect(exitCode).toBe(2);
+    expect(stderr).not.toContain('confd');
+  });
+});

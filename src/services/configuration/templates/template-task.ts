@@ -1,4 +1,5 @@
 /** The tasks for templates, which run in this thread or in a worker thread. */
+import { explainGoSyntax } from './go-syntax.js';
 import type { Sources } from './template-data.js';
 import { loadEngine, render, usesOf, type TemplateUse } from './template-engine.js';
 import { createHelpers } from './template-helpers.js';
@@ -16,7 +17,13 @@ export type ResultOf<Task extends TemplateTask> = Task extends { readonly kind: 
 /** Loads the library and returns the task as a synchronous function. */
 export async function prepareTask<Task extends TemplateTask>(task: Task): Promise<() => ResultOf<Task>> {
   const engine = await loadEngine();
-  const work = () =>
-    task.kind === 'render' ? render(engine, task.template, createHelpers(task.sources)) : usesOf(engine, task.template);
+  const work = (): string | TemplateUse[] => {
+    try {
+      if (task.kind === 'uses') return usesOf(engine, task.template);
+      return render(engine, task.template, createHelpers(task.sources));
+    } catch (error) {
+      throw explainGoSyntax(error, task.template);
+    }
+  };
   return work as () => ResultOf<Task>;
 }
