@@ -3,7 +3,13 @@ import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/config
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
-import { appFlag, fileArgument, fileFormatFlag, showSecretsFlag } from '../../cli/flags/config/keys.js';
+import {
+  appFlag,
+  fileArgument,
+  fileFormatFlag,
+  showSecretsFlag,
+  skipConditionalFlag,
+} from '../../cli/flags/config/keys.js';
 import { formatKeyCount } from '../../cli/render/configuration.js';
 import { changesOf, conditionsOf, isExtra, withLineOfKey } from '../../services/configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -35,7 +41,7 @@ The top level of the file names the applications. For a file that has the keys o
     ...dryRunFlag,
     ...yesFlag,
     ...fileFormatFlag,
-    ...advanced({ ...showSecretsFlag, ...configurationRootFlag }),
+    ...advanced({ ...skipConditionalFlag, ...showSecretsFlag, ...configurationRootFlag }),
   };
 
   async run(): Promise<ChangeDocument> {

@@ -2,7 +2,13 @@ import { boolean } from '@oclif/core/flags';
 import { ConfigurationCommand } from '../../cli/base/configuration-command.js';
 import { setExitCode } from '../../cli/exit-code.js';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
-import { appFlag, fileArgument, fileFormatFlag, showSecretsFlag } from '../../cli/flags/config/keys.js';
+import {
+  appFlag,
+  fileArgument,
+  fileFormatFlag,
+  showSecretsFlag,
+  skipConditionalFlag,
+} from '../../cli/flags/config/keys.js';
 import { isExtra, type KeyDifference } from '../../services/configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
@@ -32,6 +38,7 @@ export default class ConfigDiff extends ConfigurationCommand<DiffResult> {
     ...appFlag,
     'ignore-extra': boolean({ summary: 'Ignore keys that are not in the file.' }),
     ...fileFormatFlag,
+    ...skipConditionalFlag,
     ...showSecretsFlag,
     ...configurationRootFlag,
   };

@@ -140,3 +140,29 @@ describe('config apply', () => {
     expect(await storedKeys()).toEqual({ 'shop/a.b': '0' });
   });
 });
+
+describe.each([
+  ['application.yml', "spring.config.activate.on-profile: '!api-docs'\ndocs: off\n---\nport: 8080\n"],
+  ['application.yml', 'spring.config.activate.on-profile: dev & cloud | test\ndocs: off\n---\nport: 8080\n'],
+  ['application.yml', 'spring.config.activate.on-cloud-platform: kubernetes\ndocs: off\n---\nport: 8080\n'],
+  ['application.properties', 'spring.config.activate.on-profile=dev,!api-docs\ndocs=off\n#---\nport=8080\n'],
+])('a condition that cannot be stored, in %s with %j', (name, text) => {
+  it('rejects the file, and names the flag', async () => {
+    const { exitCode, stderr } = await apply(name, text);
+    expect([exitCode, await storedKeys()]).toEqual([2, {}]);
+    expect(stderr).toContain('pass --skip-conditional');
+  });
+
+  it('is stored under no profile with --skip-conditional', async () => {
+    const { exitCode, stderr } = await apply(name, text, '--skip-conditional');
+    expect([exitCode, await storedKeys()]).toEqual([0, { 'shop/port': '8080' }]);
+    expect(stderr).toContain('line 1: the document that starts here is skipped');
+    expect(await run('diff', name, text, ['--skip-conditional'])).toMatchObject({ exitCode: 0 });
+  });
+});
+
+it('--prune removes nothing if all documents are skipped', async () => {
+  store({ 'shop/port': '80', 'other/port': '81' });
+  await apply('application.yml', "spring.profiles: '!dev'\nport: 8080\n", '--skip-conditional', '--prune');
+  expect(await storedKeys()).toEqual({ 'shop/port': '80', 'other/port': '81' });
+});

@@ -48,6 +48,13 @@ export const fileFormatFlag = {
   })(),
 };
 
+export const skipConditionalFlag = {
+  'skip-conditional': boolean({
+    dependsOn: ['app'],
+    summary: 'Skip the documents of Spring whose condition is not a plain profile, such as "!dev".',
+  }),
+};
+
 /** This flag has no variable: secrets are shown only on explicit request. */
 export const showSecretsFlag = {
   'show-secrets': boolean({ summary: 'Also show the values of secret keys.' }),

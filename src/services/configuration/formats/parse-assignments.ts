@@ -20,13 +20,14 @@ import { joinDocuments, problemOfName, type FileDocument } from './spring-docume
 interface AssignmentOptions {
   readonly format: 'properties' | 'dotenv';
   readonly app: string | undefined;
+  readonly skipsConditional?: boolean;
 }
 
 /** Parses the lines of a file. Throws `usage` with the problems by line. Errors never contain values. */
 export function parseAssignments(
   lines: readonly string[],
   source: string,
-  { format, app }: AssignmentOptions,
+  { format, app, skipsConditional }: AssignmentOptions,
 ): ConfigurationFile {
   const problems = new Set<string>();
   const report: ReportProblem = (line, problem) => void problems.add(`line ${line}: ${problem}`);
@@ -37,7 +38,7 @@ export function parseAssignments(
   const [first, second] = documents;
   if (problems.size > 0) throw invalidFileError(source, [...problems]);
   if (!first) throw invalidFileError(source, ['line 1: it has no keys']);
-  if (app !== undefined) return { ...joinDocuments(documents, app, source), ambiguities: [] };
+  if (app !== undefined) return { ...joinDocuments(documents, source, { app, skipsConditional }), ambiguities: [] };
   const line = second?.line ?? assignments.find(({ name }) => !/[./]/.test(name))?.line;
   if (line !== undefined)
     throw new ZkdError('usage', `Line ${line} of ${source} does not name an application: pass --app`, {

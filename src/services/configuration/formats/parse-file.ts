@@ -13,6 +13,8 @@ export interface FileOptions {
   /** The application that all keys of the file belong to. If absent, the file names the applications. */
   readonly app?: string;
   readonly format?: FileFormat;
+  /** Whether to skip the documents of Spring whose condition cannot be stored. */
+  readonly 'skip-conditional'?: boolean;
 }
 
 interface Input {
@@ -22,17 +24,18 @@ interface Input {
   readonly isUnicode: boolean;
   readonly source: string;
   readonly app: string | undefined;
+  readonly skipsConditional: boolean;
 }
 
 const YAML_SUGGESTION = 'To read the file as YAML, pass --format yaml';
 
 /** Parses a file. Rejects with `usage` and the problems by line. Errors never contain values. */
 export async function parseFile(bytes: Buffer, source: string, options: FileOptions): Promise<ConfigurationFile> {
-  const { app, format } = options;
+  const { app, format, 'skip-conditional': skipsConditional = false } = options;
   checkApplicationName(app);
   const decoded = decodeText(bytes);
   const text = splitLines(decoded ?? bytes.toString('latin1')).join('\n');
-  const input: Input = { bytes, text, isUnicode: decoded !== undefined, source, app };
+  const input: Input = { bytes, text, isUnicode: decoded !== undefined, source, app, skipsConditional };
   const jsonComment = format === undefined || format === 'json' ? findJsonComment(text) : undefined;
   if (jsonComment !== undefined) throw invalidFileError(source, [jsonComment]);
   const selectedFormat = format ?? formatOfName(basename(source));
@@ -59,14 +62,15 @@ function rejectNestedYaml({ text, source }: Input, format: FileFormat): void {
   });
 }
 
-async function parseAs({ bytes, text, isUnicode, source, app }: Input, format: FileFormat): Promise<ConfigurationFile> {
+async function parseAs(input: Input, format: FileFormat): Promise<ConfigurationFile> {
+  const { bytes, text, isUnicode, source, app, skipsConditional } = input;
   if (format === 'dotenv' && !isUnicode) throw invalidFileError(source, [NOT_UTF8_MESSAGE]);
   if (format === 'dotenv' || format === 'properties')
-    return parseAssignments(text.split('\n'), source, { format, app });
+    return parseAssignments(text.split('\n'), source, { format, app, skipsConditional });
   const errorLine = format === 'json' ? findJsonErrorLine(text) : undefined;
   if (errorLine !== undefined) {
     const error = invalidFileError(source, [`line ${errorLine}: this is not valid JSON`]);
     throw error.with({ suggestions: [YAML_SUGGESTION] });
   }
-  return parseYaml(bytes, source, { app, isPlain: format === 'plain-yaml' });
+  return parseYaml(bytes, source, { app, skipsConditional, isPlain: format === 'plain-yaml' });
 }

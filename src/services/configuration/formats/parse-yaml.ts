@@ -31,6 +31,7 @@ interface ParseOptions {
   readonly app?: string;
   /** Whether Spring's rules do not apply, even with an application. */
   readonly isPlain?: boolean;
+  readonly skipsConditional?: boolean;
 }
 
 export const SECRET_TAG = '!secret';
@@ -43,7 +44,7 @@ const BINARY_TAG = 'tag:yaml.org,2002:binary';
 export async function parseYaml(
   bytes: Buffer,
   source: string,
-  { app, isPlain = false }: ParseOptions = {},
+  { app, isPlain = false, skipsConditional }: ParseOptions = {},
 ): Promise<ConfigurationFile> {
   checkApplicationName(app);
   const isSpring = app !== undefined && !isPlain;
@@ -65,7 +66,7 @@ export async function parseYaml(
   const [first] = documents;
   if (!first) throw invalidFileError(source, [`line 1: ${NO_MAPPING}`], text);
   const keys = isSpring
-    ? joinDocuments(documents, app, source)
+    ? joinDocuments(documents, source, { app, skipsConditional })
     : { ...collectKeys(first.entries), apps: first.apps, lists: first.lists };
   const ambiguities = findAmbiguities(keys.values, context.ambiguousTexts);
   // At the top level, a colon without a space is certainly a mistake, because an application has keys rather than a

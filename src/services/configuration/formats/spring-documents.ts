@@ -2,7 +2,7 @@
  * Merges the documents of a file as Spring does. Later documents win, and the keys of a profile's document belong to
  * `APP,PROFILE`. Pure.
  */
-import { messageOf } from '../../../errors.js';
+import { messageOf, type ZkdError } from '../../../errors.js';
 import { invalidFileError } from '../../../runtime/text/yaml-problems.js';
 import { parseKey } from '../store/keys.js';
 import { appOf, type FileEntry, type FileKeys } from './configuration-file.js';
@@ -16,6 +16,9 @@ export interface FileDocument extends Pick<FileKeys, 'lists'> {
 
 const PROFILE_KEY = /^[^/]+\/spring\.(profiles|config\.activate\.on[-_]?profile)(\[\d+\])?$/i;
 const CONDITION = /^[^/]+\/spring\.config\.activate\./;
+const PLAIN_PROFILE = /^[\p{L}\p{N}_+-]+$/u;
+const SKIP_CONDITIONAL =
+  "To use the other documents, pass --skip-conditional, and keep this one in the application's own file";
 const SLASH_IN_MAP_KEY = /\[[^\]]*\/[^\]]*\]/;
 
 /** Returns why a name cannot be stored with the meaning that it has in Spring, or undefined if it can. */
@@ -29,11 +32,25 @@ export function problemOfName(name: string): string | undefined {
   }
 }
 
-export function joinDocuments(documents: readonly FileDocument[], app: string, source: string): FileKeys {
+interface JoinOptions {
+  readonly app: string;
+  /** Whether to skip the documents whose condition cannot be stored, instead of rejecting the file. */
+  readonly skipsConditional?: boolean;
+}
+
+export function joinDocuments(documents: readonly FileDocument[], source: string, options: JoinOptions): FileKeys {
+  const { app, skipsConditional = false } = options;
+  const skipped: string[] = [];
   const apps = new Set<string>();
   const lists = new Map<string, number>();
   const collector = new KeyCollector();
   for (const document of documents) {
+    const problem = problemOfCondition(document);
+    if (problem !== undefined) {
+      if (!skipsConditional) throw invalidDocument(document, source, problem).with({ suggestions: [SKIP_CONDITIONAL] });
+      skipped.push(`line ${document.line}: the document that starts here is skipped, because it ${problem}`);
+      continue;
+    }
     const documentApps = appsOf(document, app, source);
     // A document overrides the keys and whole lists of earlier documents. It does so in its own profiles, or in all
     // profiles if it has none.
@@ -59,25 +76,35 @@ export function joinDocuments(documents: readonly FileDocument[], app: string, s
         if (!PROFILE_KEY.test(key)) lists.set(documentApp + withoutApp(key), length);
     }
   }
-  return { ...collector.finish(), apps, lists };
+  const keys = collector.finish();
+  return { ...keys, warnings: [...skipped, ...keys.warnings], apps, lists };
 }
 
 const withoutIndex = (key: string): string => key.replace(/\[\d+\].*/, '');
 const withoutApp = (key: string): string => key.slice(key.indexOf('/'));
 
-function appsOf({ entries, line }: FileDocument, app: string, source: string): string[] {
+const invalidDocument = ({ line }: FileDocument, source: string, problem: string): ZkdError =>
+  invalidFileError(source, [`line ${line}: the document that starts here ${problem}`]);
+
+function profilesOf({ entries }: FileDocument): string[] {
   const values = new Map(entries.map(({ key, value }) => [key, value]));
-  const invalidDocument = (problem: string) =>
-    invalidFileError(source, [`line ${line}: the document that starts here ${problem}`]);
-  if ([...values.keys()].some((key) => CONDITION.test(key) && !PROFILE_KEY.test(key)))
-    throw invalidDocument('has a condition other than a profile');
   const texts = [...values].flatMap(([key, value]) => (PROFILE_KEY.test(key) ? String(value).split(/[,|]/) : []));
-  const profiles = texts.map((text) => text.trim()).filter(Boolean);
+  return texts.map((text) => text.trim()).filter(Boolean);
+}
+
+/** Returns why no `APP,PROFILE` stands for the condition of a document, or undefined if one does. */
+function problemOfCondition(document: FileDocument): string | undefined {
+  if (document.entries.some(({ key }) => CONDITION.test(key) && !PROFILE_KEY.test(key)))
+    return 'has a condition other than a profile';
+  if (profilesOf(document).every((profile) => PLAIN_PROFILE.test(profile))) return undefined;
+  return 'has "!", "&" or a dot in its profile, and only plain profile names can be stored';
+}
+
+function appsOf(document: FileDocument, app: string, source: string): string[] {
+  const profiles = profilesOf(document);
   if (profiles.length === 0) return [app];
-  if (!profiles.every((profile) => /^[\p{L}\p{N}_+-]+$/u.test(profile)))
-    throw invalidDocument('must use plain profile names, without "!", "&" or dots');
   const [, selectedProfile] = app.split(',');
   if (selectedProfile === undefined) return profiles.map((profile) => `${app},${profile}`);
   if (profiles.includes(selectedProfile)) return [app];
-  throw invalidDocument('is for a different profile than the one in --app');
+  throw invalidDocument(document, source, 'is for a different profile than the one in --app');
 }
