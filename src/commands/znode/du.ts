@@ -1,5 +1,5 @@
 import { boolean } from '@oclif/core/flags';
-import { limitFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode/znode.js';
+import { humanReadableFlag, limitFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode/znode.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { outputFlag } from '../../cli/flags/common/output.js';
 import { usageList } from '../../cli/render/znode-list.js';
@@ -29,6 +29,7 @@ export default class ZnodeDu extends SessionCommand<DuResult> {
     count: boolean({
       summary: 'Sort by the number of znodes. The bytes may be omitted. Counting can block a server with a large tree.',
     }),
+    ...humanReadableFlag,
     ...outputFlag,
     ...superUserFlag,
   };
@@ -43,7 +44,8 @@ export default class ZnodeDu extends SessionCommand<DuResult> {
       return countUsage(session, args.path, { depth, serverZnodes, warn, signal });
     });
     const result = { path: args.path, ...usage };
-    await this.output.printList([...usage.entries, usage.root], result, usageList, output);
+    const view = usageList({ hasUnits: flags['human-readable'] });
+    await this.output.printList([...usage.entries, usage.root], result, view, output);
     for (const path of usage.denied)
       this.output.printWarning(`Nodes below "${path}" were not counted: access control denies listing them`);
     if (usage.denied.length > 0)

@@ -1,7 +1,13 @@
 import { boolean } from '@oclif/core/flags';
 import { outputFlag, type OutputFormat } from '../../cli/flags/common/output.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
-import { decodeFlag, readOnlyFlag, recursiveFlag, rootArgument } from '../../cli/flags/znode/znode.js';
+import {
+  decodeFlag,
+  humanReadableFlag,
+  readOnlyFlag,
+  recursiveFlag,
+  rootArgument,
+} from '../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { explainWildcard, findWildcard } from '../../cli/hints/wildcard.js';
 import type { NodeRow } from '../../cli/render/znode-list.js';
@@ -33,6 +39,7 @@ interface LsRequest {
   readonly format: OutputFormat;
   readonly isRecursive: boolean;
   readonly isLong: boolean;
+  readonly hasUnits: boolean;
   readonly withData: boolean;
   readonly decodes: boolean;
 }
@@ -63,6 +70,7 @@ export default class ZnodeLs extends SessionCommand<LsResult> {
     data: boolean({ summary: 'Show the data. A table has only its start.' }),
     ...recursiveFlag('List all descendants, with paths relative to PATH.'),
     ...decodeFlag('Decode URL-encoded names, except with --output name.'),
+    ...humanReadableFlag,
     ...outputFlag,
     ...superUserFlag,
   };
@@ -77,6 +85,7 @@ export default class ZnodeLs extends SessionCommand<LsResult> {
       format: output === 'table' && !isLong && !flags.data ? 'name' : output,
       isRecursive: flags.recursive,
       isLong,
+      hasUnits: flags['human-readable'],
       withData: flags.data && output !== 'name',
       decodes: flags.decode && output !== 'name',
     };

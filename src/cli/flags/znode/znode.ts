@@ -105,6 +105,10 @@ export const recursiveFlag = (summary: string) => ({
 
 export const decodeFlag = (summary: string) => ({ decode: boolean({ summary }) });
 
+export const humanReadableFlag = {
+  'human-readable': boolean({ char: 'h', summary: 'Show the sizes in a table with units, such as 1.5K or 20M.' }),
+};
+
 export const aclFlag = {
   acl: string({
     env: 'ZKD_ACL',
