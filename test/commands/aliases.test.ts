@@ -17,6 +17,8 @@ const commands = Array.from(await loadCommands(), ([id, command]) => ({
   name: id.replaceAll(':', ' '),
   flags: Object.keys(flagsOf(command)),
   definitions: flagsOf(command),
+  // Some aliases depend on the other words of the line.
+  argv: ['/a'],
 })).toSorted((a, b) => b.name.length - a.name.length);
 type Command = (typeof commands)[number];
 
@@ -39,6 +41,22 @@ async function resolve(input: string): Promise<string> {
   return [command.name, ...argv, ...(child ? ['--', ...child] : [])].join(' ');
 }
 
+const SAMPLE_OPERANDS: Readonly<Record<string, string>> = { NAME: 'zk', N: '3', PATH: '/a' };
+const withOperands = (words: string): string[] => words.split(' ').map((word) => SAMPLE_OPERANDS[word] ?? word);
+const SAMPLE_ENDINGS = [
+  '',
+  'word',
+  '/a b',
+  '/a',
+  'a.tgz',
+  'leader',
+  '--size',
+  '--image',
+  '--json',
+  '-l',
+  '-- make',
+].map((words) => words.split(' ').filter(Boolean));
+
 describe('every alias of a command', () => {
   it('stands for a topic, or for a command with flags that it has', async () => {
     for (const { replacement } of COMMAND_ALIASES) {
@@ -60,11 +78,12 @@ describe('every alias of a command', () => {
 
   it('is reached, and not shadowed by an earlier alias', () => {
     for (const { spelling, replacement, appliesTo } of COMMAND_ALIASES) {
-      const rest =
-        [['word'], ['/a', 'b'], ['/a'], ['a.tgz'], ['leader'], ['--size'], ['--image'], []].find((words) =>
-          appliesTo(words),
-        ) ?? [];
-      expect(resolveCommandAliases([...spelling.split(' '), ...rest]).join(' ')).toBe([replacement, ...rest].join(' '));
+      const expected = withOperands(replacement);
+      const isReached = SAMPLE_ENDINGS.some((rest) => {
+        const resolved = resolveCommandAliases([...withOperands(spelling), ...rest]);
+        return appliesTo(rest, rest.includes('--')) && resolved.join() === [...expected, ...rest].join();
+      });
+      expect(isReached, spelling).toBe(true);
     }
   });
 });
@@ -120,7 +139,31 @@ describe('a command line', () => {
     ['backup zk.tar.gz', 'cluster backup zk.tar.gz'],
     ['cluster scale zk --replicas 5', 'cluster up --no-create zk --size 5'],
     ['cluster upgrade --image=zookeeper:3.9', 'cluster up --no-create --image=zookeeper:3.9'],
-    ['cluster doctor zk --json', 'doctor --cluster zk --json'],
+    ['cluster doctor zk --json', 'doctor zk --json'],
+    ['cluster scale 5', 'cluster up --no-create --size 5'],
+    ['cluster scale 3 5', 'cluster up 3 --no-create --size 5'],
+    ['cluster leader zk', 'cluster status zk'],
+    ['cluster port zk 2181', 'cluster env zk --format {{.ZKD_CONNECT}}'],
+    ['cluster port zk --json', 'cluster env zk --json'],
+    ['clients zk', 'session ls --cluster zk'],
+    ['leaders', 'leader ls'],
+    ['backup zk zk.tar.gz', 'cluster backup zk zk.tar.gz'],
+    ['lock release /a', 'lock break /a'],
+    ['lock acquire /a -- make', 'lock run /a -- make'],
+    ['elect -l /a', 'leader watch /a'],
+    ['znode grep jdbc /a', 'znode find --lines --data jdbc /a'],
+    ['grep -r /a jdbc', 'znode find /a --lines --data jdbc'],
+    ['znode find /a -name *.x? -mtime +1', 'znode find /a --name ^.*\\.x.$ --older-than 2d'],
+    ['znode export /a -o a.jsonl', 'znode export /a a.jsonl'],
+    ['znode ls / --host zoo:2181', 'znode ls / --connect zoo:2181'],
+    ['lb rm web --ignore-not-found', 'lb rm web --missing-ok'],
+    ['cluster down zk --ignore-not-found', 'cluster down zk'],
+    ['znode wait /a --deleted', 'znode wait /a --gone'],
+    ['cluster status a:2181,b:2181', 'cluster status --connect=a:2181,b:2181'],
+    ['cluster up zookeeper:3.9', 'cluster up --image=zookeeper:3.9'],
+    ['cluster run zk bitnami/zookeeper', 'cluster run zk --image=bitnami/zookeeper'],
+    ['cluster up zkd.yaml', 'cluster up --file=zkd.yaml'],
+    ['doctor a.log b.log.1', 'doctor --log=a.log --log=b.log.1'],
     ['service update web --env-add A=1', 'containers rollout web --env A=1'],
     ['service expose web --port 8080', 'lb up web --publish 8080'],
     ['up -e ZOO_MAX_CLIENT_CNXNS=200 -e ALLOW_ANONYMOUS_LOGIN=yes', 'cluster up --set=maxClientCnxns=200'],
@@ -152,7 +195,20 @@ describe('a command line', () => {
     'ls -- /a',
     'deleteall /tables/ --yes',
     'znode delete /tables/',
-    'cluster scale 5',
+    'cluster scale zk',
+    'cluster stats',
+    'destroy',
+    'cluster delete zk',
+    'cluster up zookeeper',
+    'cluster up zookeeper:2181',
+    'cluster up A=a.yaml',
+    'doctor zk.tar.gz',
+    'lock acquire /a',
+    'lock break /a -f',
+    'znode grep -v jdbc /a',
+    'znode grep /a /b',
+    'znode export -o a.jsonl /a',
+    'znode du -h',
     'cluster upgrade zk',
     'cluster kill zk',
     'cluster up -e ZOO_SERVERS=server.1=a:2888:3888',
@@ -199,6 +255,12 @@ describe('a command', () => {
     const { run } = await createChangeWorld();
     expect(await run('cluster:up', '--no-create zkk --replicas 5')).toMatchObject({ exitCode: 3, mutations: [] });
     expect((await run('cluster:up', '--no-create zk -e ZOO_INIT_LIMIT=20 --dry-run')).stdout).toContain('initLimit');
+  });
+
+  it('takes an argument that is no name for the value of a flag', async () => {
+    const { run } = await createChangeWorld();
+    const { stdout } = await run('cluster:up', 'other example/zookeeper:3.9 --dry-run --json');
+    expect(JSON.parse(stdout)).toHaveProperty('settings.image', 'example/zookeeper:3.9');
   });
 
   it('still requires its confirmation', async () => {

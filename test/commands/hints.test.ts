@@ -19,6 +19,8 @@ useFakeHostPorts();
 const commands = Array.from(await loadCommands(), ([id, command]) => ({
   name: id.replaceAll(':', ' '),
   flags: Object.keys(flagsOf(command)),
+  // Some hints depend on the other words of the line.
+  argv: ['--rm'],
   definition: { args: command.args, flags: flagsOf(command) },
 })).toSorted((a, b) => b.name.length - a.name.length);
 
@@ -45,12 +47,9 @@ describe('a rejected flag or argument', () => {
     ['cluster up -e TZ=UTC', '--set KEY=VALUE'],
     ['cluster restore zk.tar.gz -e TZ=UTC', '--set KEY=VALUE'],
     ['cluster up -it', 'zkd cluster shell'],
-    ['cluster up docker-compose.yml', 'docs/compose.md'],
     ['cluster up --rm', '--ephemeral'],
     ['cluster up --scale=zookeeper=3', 'use --size'],
-    ['cluster up zookeeper:3.9', '--image REFERENCE'],
-    ['cluster run zk bitnami/zookeeper', '--image REFERENCE'],
-    ['cluster up zkd.yaml', '--file zkd.yaml'],
+    ['cluster run zk example/zk:1', '--image REFERENCE'],
     ['cluster rm -v zk', '--volumes'],
     ['znode rm -v /a', 'use --version'],
     ['lock run /a -x -- true', '--mode write'],
@@ -58,8 +57,7 @@ describe('a rejected flag or argument', () => {
     ['config get shop --recurse', 'zkd config export PREFIX'],
     ['cluster down -f zk', '--force'],
     ['cluster exec zk ls', '-- COMMAND'],
-    ['cluster status --host zoo:2181', '--connect HOST:PORT'],
-    ['cluster status zoo:2181', '--connect HOST:PORT'],
+    ['containers ls --host zoo:2181', '--connect HOST:PORT'],
     [
       'cluster down --connect zoo:2181',
       '--connect is not supported, because this command works only on ensembles managed by zkd',
@@ -67,13 +65,9 @@ describe('a rejected flag or argument', () => {
     ['cluster up --mount src=old,dst=/data', '--from-volume VOLUME'],
     ['cluster up tickTime=500', '--set KEY=VALUE'],
     [`cluster logs zkd-${'a'.repeat(32)}-1`, "not that of a member's container"],
-    ['doctor zoo:2181', '--connect HOST:PORT'],
     ['znode ls -s /a', 'zkd znode stat PATH'],
     ['znode rm -rf /a', '--yes'],
     ['znode rm -rf /a', '--missing-ok'],
-    ['lb rm web --ignore-not-found', '--missing-ok'],
-    ['cluster down zk --missing-ok', 'also succeeds'],
-    ['znode wait /a --deleted', '--gone'],
     ['containers ls --watch', 'zkd containers watch'],
     ['lock inspect /a --wait', 'zkd lock wait'],
     ['remote ls --add', 'zkd remote add'],
@@ -88,10 +82,13 @@ describe('a rejected flag or argument', () => {
     ['znode cp zk:/x ./x', '--dir FOLDER'],
     ['znode cp ./x /x', 'zkd znode import FOLDER'],
     ['znode ls zk://a/x', '--connect HOST:PORT'],
-    ['znode find / -name a', '--name REGEX'],
-    ['znode find / -mtime +30', '--older-than'],
+    ['znode find / -name [ab]', '--name REGEX'],
+    ['znode find / -mtime 30', '--older-than'],
     ['znode find / -iname a', 'both cases'],
-    ['znode set -s /a x', 'add --json'],
+    ['znode set --recursive /a x', 'use --parents'],
+    ['znode rm --prefix /a', 'use --recursive'],
+    ['containers run -d --rm worker -- make', 'runs in the foreground'],
+    ['cluster run -d -- make', 'runs in the foreground'],
     ['znode find /a --format {{.Path}}', 'takes no template. Use --json, and filter it with jq'],
     ['znode watch /a --format={{.Type}}:{{.Path}}', 'takes no template'],
     ['cluster ls -o go-template={{.Name}}', "--format '{{.FIELD}}'"],
@@ -107,7 +104,7 @@ describe('a rejected flag or argument', () => {
   });
 
   it('gets one line for each part of a docker run command, also with --json', async () => {
-    const line = 'cluster run -d --name zk -p 2181:2181 -p 2888:2888 -e TZ=UTC --obsrevers 1 zookeeper:latest';
+    const line = 'cluster run -d --name zk -p 2181:2181 -p 2888:2888 -e TZ=UTC --obsrevers 1 example/zk:latest';
     const result = await run(line);
     expect(result.stderr).toBe(`Error: Unknown flags: -p, -e, --obsrevers
 Try:   Instead of -p, use --client-port PORT, and --bind ADDRESS for another address
@@ -176,6 +173,7 @@ it.each([
   const file = join(folder, 'stack.yml');
   await writeFile(file, text);
   const result = await run(`cluster up --file ${file}`);
+  expect((await run(`cluster up ${file}`)).stderr).toBe(result.stderr);
   expect(result).toMatchObject({ exitCode: 2, openings: [] });
   expect(result.stderr).toContain('it is a compose file');
   expect(result.stderr).not.toContain('is not a known field');

@@ -72,7 +72,7 @@ describe('an unknown command', () => {
   it.each([
     ['-server', 'Pass the servers to each command: zkd znode ls / --connect HOST:PORT'],
     ['deleteall:/app/', 'zkd znode rm PATH --recursive'],
-    ['setacl:/app/', 'zkd znode acl set PATH ACL'],
+    ['setacl:/app/', 'zkd znode acl set'],
     ['znode:grep:jdbc', 'zkd znode find PATH --data REGEX --lines'],
     ['upconfig', 'To upload a folder: zkd znode import FOLDER PATH'],
     ['context:use:prod', 'To give a ZooKeeper a name: zkd remote add NAME --connect HOST:PORT'],
@@ -83,10 +83,12 @@ describe('an unknown command', () => {
     ['cluster:prune', 'To find the ensembles that are stopped: zkd cluster ls'],
     ['containers:stats', 'docker stats CONTAINER'],
     ['cluster:compact', 'To remove old snapshots and transaction logs: zkd cluster purge NAME'],
-    ['clients', 'zkd session ls --cluster NAME'],
-    ['backup:zk', 'zkd cluster backup NAME FILE'],
+    ['put:key', 'zkd znode set --parents'],
+    ['backup:zk', 'zkd cluster backup'],
+    ['cluster:stats', 'For CPU and memory: docker stats $(zkd cluster ps NAME -q)'],
+    ['destroy', 'To remove an ensemble with its data: zkd cluster down NAME --volumes'],
     ['containers:maint:web', 'zkd containers drain CONTAINER'],
-    ['template', 'zkd config render TEMPLATE --out FILE'],
+    ['confd', 'zkd config render TEMPLATE --out FILE'],
   ])('of another tool, %s, first suggests %s', async (id, pointer) => {
     const { stderr, exitCode, run } = await unknown(id);
     expect({ exitCode, run }).toEqual({ exitCode: 2, run: [] });

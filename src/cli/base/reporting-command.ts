@@ -17,6 +17,7 @@ import { contextOf, type CommandContext } from '../command-context.js';
 import { formatStack, type Failure } from '../failure.js';
 import { ownExitBase } from '../flags/common/child.js';
 import { hasJsonFlag } from '../flags/common/output.js';
+import { hasEnsembleArgument } from '../flags/target/names.js';
 import { restoreAccountVariables } from '../input/account-variables.js';
 import { normalizeBooleanVariables } from '../input/boolean-variables.js';
 import { removeCarriageReturns } from '../input/carriage-returns.js';
@@ -123,8 +124,11 @@ export abstract class ReportingCommand extends Command {
     if (mayHaveTemplate) this.#templateFlag = await this.#findTemplateFlag(command);
     const line = { command, flags: { ...this.definedFlags, ...this.#templateFlag }, env, child };
     const invocation = await readInvocation(this.argv, line);
+    // The name of an ensemble has no colon, dot or slash, unlike an address, an image or a file.
+    const hasOtherName = hasEnsembleArgument(command) && invocation.rawArguments.some((word) => /[:./]/.test(word));
+    const mayHaveAliases = hasOtherName || invocation.hasUnknownWords(Object.keys(this.ctor.args).length);
     // The shell has its own translation, which follows zkCli.sh.
-    if (shell || !invocation.hasUnknownWords(Object.keys(this.ctor.args).length)) return invocation;
+    if (shell || !mayHaveAliases) return invocation;
     const { resolveFlagAliases } = await import('../hints/flag-aliases.js');
     const resolved = resolveFlagAliases(this.argv, invocation);
     this.argv = resolved.argv;

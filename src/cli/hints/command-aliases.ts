@@ -1,7 +1,10 @@
 /** Replaces the alias at the start of a command line by the command that it stands for. Pure. */
 import { findCommandFacts } from '../command-table/find.js';
-import { COMMAND_ALIASES, type CommandAlias } from './table/commands.js';
+import { COMMAND_ALIASES, OPERANDS, type CommandAlias } from './table/commands.js';
 import { LEADING_FLAGS } from './table/flags.js';
+
+/** In these commands, `-h` asks for sizes with units. */
+const SHOWS_SIZES = /^(?:(?:cluster )?df|(?:cluster|znode) du)\b/;
 
 /** Returns the command line with zkd's own command first. A line without an alias stays as it is. */
 export function resolveCommandAliases(args: readonly string[]): readonly string[] {
@@ -26,6 +29,7 @@ function countLeadingFlags(args: readonly string[]): number {
 /** Accepts `-h` for `--help` at the end of a line without paths and flags. Elsewhere, it may be a host or a value. */
 function withHelpFlag(args: readonly string[]): readonly string[] {
   const subject = args.slice(0, -1);
+  if (SHOWS_SIZES.test(subject.join(' '))) return args;
   const asksForHelp = args.at(-1) === '-h' && subject.every((word) => /^[a-z][a-z-]*$/.test(word));
   return asksForHelp ? [...subject, '--help'] : args;
 }
@@ -33,13 +37,16 @@ function withHelpFlag(args: readonly string[]): readonly string[] {
 function replaceAliases(args: readonly string[]): readonly string[] {
   const alias = findCommandFacts(args) ? undefined : COMMAND_ALIASES.find((candidate) => matches(candidate, args));
   if (!alias) return args;
-  const rest = args.slice(alias.spelling.split(' ').length);
-  return replaceAliases([...alias.replacement.split(' '), ...rest]);
+  const spelling = alias.spelling.split(' ');
+  const fillIn = (word: string): string => (OPERANDS.has(word) ? (args[spelling.indexOf(word)] ?? word) : word);
+  return replaceAliases([...alias.replacement.split(' ').map(fillIn), ...args.slice(spelling.length)]);
 }
 
 function matches({ spelling, appliesTo }: CommandAlias, args: readonly string[]): boolean {
-  const words = spelling.toLowerCase().split(' ');
-  if (!words.every((word, index) => args[index]?.toLowerCase() === word)) return false;
+  const words = spelling.split(' ');
+  const fits = (word: string, arg = ''): boolean =>
+    OPERANDS.get(word)?.test(arg) ?? arg.toLowerCase() === word.toLowerCase();
+  if (!words.every((word, index) => fits(word, args[index]))) return false;
   const end = args.includes('--') ? args.indexOf('--') : args.length;
   return appliesTo(args.slice(words.length, end), end < args.length);
 }

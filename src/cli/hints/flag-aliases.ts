@@ -3,7 +3,7 @@
  * flag of the command nor a value. Pure.
  */
 import type { FlagDefinition, Invocation } from '../input/invocation.js';
-import { acceptsBareCommand, FLAGS_BEFORE_COMMAND, rejectsStrayValues } from './table/arguments.js';
+import { acceptsBareCommand, FLAGS_BEFORE_COMMAND, rejectsStrayValues, translateArgument } from './table/arguments.js';
 import { FLAG_ALIASES, type FlagAlias } from './table/flags.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 
@@ -43,7 +43,7 @@ export function resolveFlagAliases(argv: readonly string[], { command, flags, ch
   const summary = { name: command, flags: Object.keys(flags) };
   const known: KnownFlags = {
     own: new Map([['--json', false], ...Object.entries(flags).flatMap(listSpellings)]),
-    aliases: FLAG_ALIASES.filter(({ appliesTo }) => appliesTo(summary)),
+    aliases: FLAG_ALIASES.filter(({ appliesTo }) => appliesTo({ ...summary, argv, child })),
   };
   const mayHaveCommand = child === undefined && acceptsBareCommand(summary);
   const resolved: string[] = [];
@@ -58,7 +58,7 @@ export function resolveFlagAliases(argv: readonly string[], { command, flags, ch
     // The parser will reject the ambiguous command. The `-m` of `python -m` must not be reported as a memory limit.
     const isInCommand = followsArgument && untranslated.length > 1;
     const isDropped = isInCommand && translation !== undefined && isValueAlias(word, known);
-    if (!isDropped) resolved.push(...(translation?.words ?? [word]));
+    if (!isDropped) resolved.push(...(translation?.words ?? [translateArgument(word, summary)]));
     if (!translation) untranslated.push(word);
     if (translation?.includesNext) index += 1;
   }

@@ -2,7 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { findSimilarCommands } from '../../runtime/text/similar-words.js';
 import { withoutValue } from '../failure.js';
-import { COMMAND_HINTS } from './table/commands.js';
+import { COMMAND_ALIASES, COMMAND_HINTS } from './table/commands.js';
 
 /** The part of oclif's configuration that lists commands and topics. */
 interface KnownCommands {
@@ -34,9 +34,12 @@ export function unknownCommand(input: string, { commands, topics }: KnownCommand
   });
 }
 
+/** Without a hint, an alias whose arguments do not fit suggests the command that it stands for. */
 function findHints(topic: string, input: string): string[] {
   const name = withoutValue(input).toLowerCase();
-  return COMMAND_HINTS.filter(({ topics }) => topics.includes(topic))
-    .filter(({ words }) => words.some((word) => word.toLowerCase() === name))
-    .flatMap(({ suggestions }) => suggestions);
+  const isName = (word: string): boolean => word.toLowerCase() === name;
+  const hints = COMMAND_HINTS.filter(({ topics, words }) => topics.includes(topic) && words.some(isName));
+  if (hints.length > 0) return hints.flatMap(({ suggestions }) => suggestions);
+  const alias = COMMAND_ALIASES.find(({ spelling }) => spelling.toLowerCase() === `${topic} ${name}`.trim());
+  return alias ? [`zkd ${alias.replacement}`] : [];
 }

@@ -18,7 +18,7 @@ export function explainWildcard(error: unknown, path: string, suggest: (wildcard
   const name = nodeName(path);
   if (!(error instanceof ZkdError) || !hasReason(error, 'no-node')) return error;
   if (parent === null || !hasWildcard(name) || hasWildcard(parent)) return error;
-  const conditions = ['--depth', '1', '--name', `^${Array.from(name, toPattern).join('')}$`];
+  const conditions = ['--depth', '1', '--name', toNamePattern(name)];
   return error.with({
     suggestions: [advice`Paths have no wildcards. Instead, run: ${suggest({ parent, conditions })}`],
   });
@@ -26,6 +26,8 @@ export function explainWildcard(error: unknown, path: string, suggest: (wildcard
 
 export const findWildcard = ({ parent, conditions }: Wildcard, ...flags: string[]): Suggestion =>
   cmd`zkd znode find ${parent} ${conditions} ${flags}`;
+
+export const toNamePattern = (name: string): string => `^${Array.from(name, toPattern).join('')}$`;
 
 function toPattern(character: string): string {
   if (character === '*') return '.*';

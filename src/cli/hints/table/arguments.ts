@@ -1,6 +1,6 @@
 /** The arguments that users know from other tools. Hints contain placeholders instead of the user's values. */
-import { COMPOSE, DOWNLOAD_FOLDER, SHELL, UPLOAD_FOLDER } from './commands.js';
-import { createsEnsemble, hasFlag, isCommand, type Scope } from './scope.js';
+import { DOWNLOAD_FOLDER, SHELL, UPLOAD_FOLDER } from './commands.js';
+import { createsEnsemble, hasFlag, isCommand, type CommandSummary, type Scope } from './scope.js';
 
 export interface ArgumentHint {
   readonly pattern: RegExp;
@@ -26,6 +26,21 @@ const isCommandMissing: Scope = (command) => acceptsBareCommand(command) && !com
 
 const SEPARATE_COMMAND = 'Put the command after "--"';
 
+const readsServers = isCommand('cluster status', 'cluster wait', 'cluster top', 'cluster query', 'doctor');
+
+/** An argument that cannot be the name of an ensemble is the value of the flag that it fits. */
+const ARGUMENT_ALIASES: readonly (readonly [pattern: RegExp, appliesTo: Scope, flag: string])[] = [
+  [/^\w[\w.-]*:\d+(,[\w.-]+(:\d+)?)*$/, readsServers, '--connect'],
+  [/^(?=.*[:/])(\w[\w.:-]*\/)*(cp-)?zookeeper(:(?!\d{4,}$)[\w.-]+)?$/, createsEnsemble, '--image'],
+  [/^[^-][^=]*\.ya?ml$/, createsEnsemble, '--file'],
+  [/^[^-][^=]*(?<!\.tar)\.(log|txt|out|gz)(\.\d+)?$/, isCommand('doctor', 'cluster trace'), '--log'],
+];
+
+export function translateArgument(word: string, command: CommandSummary): string {
+  const [, , flag] = ARGUMENT_ALIASES.find(([pattern, appliesTo]) => pattern.test(word) && appliesTo(command)) ?? [];
+  return flag === undefined ? word : `${flag}=${word}`;
+}
+
 /** The hints for a second path, in commands that take one. */
 export const EXTRA_PATH_HINTS: readonly ArgumentHint[] = [
   {
@@ -43,22 +58,10 @@ export const EXTRA_PATH_HINTS: readonly ArgumentHint[] = [
 /** The hints for rejected arguments. For each argument, the first entry that applies is used. */
 export const ARGUMENT_HINTS: readonly ArgumentHint[] = [
   { pattern: /^[\w.]+=/, appliesTo: createsEnsemble, suggestion: 'Pass a zoo.cfg setting with --set KEY=VALUE' },
-  { pattern: /compose[^/]*\.ya?ml$/, appliesTo: createsEnsemble, suggestion: COMPOSE },
-  { pattern: /\.ya?ml$/, appliesTo: createsEnsemble, suggestion: 'Pass a settings file with --file zkd.yaml' },
   {
     pattern: /^(zookeeper|[a-z][\w.-]*([:/@][\w.-]+)+)$/,
     appliesTo: createsEnsemble,
     suggestion: 'Pass an image with --image REFERENCE; the argument is the name of the ensemble',
-  },
-  {
-    pattern: /^[\w.-]+:\d+(,|$)/,
-    appliesTo: isCommand('cluster status', 'cluster wait', 'cluster top', 'cluster query', 'doctor'),
-    suggestion: 'Pass the addresses of servers with --connect HOST:PORT',
-  },
-  {
-    pattern: /\.(log|txt|out|gz)(\.\d+)?$/,
-    appliesTo: isCommand('doctor', 'cluster trace'),
-    suggestion: 'Pass each saved log with its own --log FILE',
   },
   {
     pattern: /^zk:\/\//,

@@ -10,7 +10,7 @@ import { advice, cmd } from '../../../runtime/text/suggestion.js';
 type Condition = (words: readonly string[], hasCommand?: boolean) => boolean;
 
 export interface CommandAlias {
-  /** The words that users enter, such as `leader get`. Case is ignored. */
+  /** The words that users enter, such as `leader get` or `cluster scale N`. Case is ignored. */
   readonly spelling: string;
   /** The words that replace them: a topic, or a command with or without flags. */
   readonly replacement: string;
@@ -25,6 +25,9 @@ export interface CommandHint {
   readonly suggestions: readonly string[];
 }
 
+/** The words of a spelling that stand for an argument. The replacement gets that argument in place of the same word. */
+export const OPERANDS: ReadonlyMap<string, RegExp> = new Map(Object.entries({ NAME: /^\w/, N: /^\d+$/, PATH: /^\// }));
+
 const isPath = (word = ''): boolean => word.startsWith('/');
 
 const always: Condition = () => true;
@@ -37,7 +40,9 @@ const hasNoArgument: Condition = ([first = '-']) => first.startsWith('-');
 const hasNoTrailingSlash: Condition = (words) => !words.some((word) => /^\/.*\/$/.test(word));
 const hasExactPath: Condition = (words) => hasPath(words) && hasNoTrailingSlash(words);
 const startsWithFaultTarget: Condition = ([first = '']) => ['leader', 'follower'].includes(first);
-const startsWithName: Condition = (words) => !hasNoArgument(words);
+/** The short flags of grep mean something else in `znode find`. */
+const startsWithPattern: Condition = (words) =>
+  /^[^-/]/.test(words[0] ?? '') && !words.some((word) => /^-\w/.test(word));
 
 const hasAnyFlag =
   (...flags: string[]): Condition =>
@@ -67,28 +72,30 @@ const withoutTopic = (topic: string, verbs: string, appliesTo?: Condition): Comm
 const synonyms = (words: string, verb: string, topics: readonly string[]): CommandAlias[] =>
   topics.flatMap((topic) => aliasesIn(topic)(words, `${topic} ${verb}`));
 
+/** On its own, a plural lists the things of its topic. */
+const plural = (words: string, topic: string): CommandAlias[] =>
+  topLevelAlias(words, `${topic} ls`, hasNoArgument).concat(topLevelAlias(words, topic));
+
 const TOPICS_WITH_RM = ['cluster user', 'config', 'lb', 'remote'];
 const TOPICS_WITH_LS = [...TOPICS_WITH_RM, 'cluster', 'containers', 'leader', 'lock', 'session', 'znode'];
+const GREP_COMMANDS = ['grep', 'znode grep'].flatMap((grep) => [grep, `${grep} -r`, `${grep} -rn`]);
+const CLIENT_LISTS = ['clients', 'connections', 'cluster clients', 'cluster connections', 'cluster sessions'];
+const PRINT_ADDRESSES = '--format {{.ZKD_CONNECT}}';
 /** The four-letter words that are not also the name of something else. */
-const FOUR_LETTER_WORDS = 'conf cons crst dirs envi gtmk isro mntr ruok srst srvr wchc wchp wchs'.split(' ');
+const FOUR_LETTER_WORDS = 'conf cons crst dirs envi gtmk hash isro mntr ruok srst srvr wchc wchp wchs'.split(' ');
 
 /** The first alias that applies is used. After the alias of a topic, the alias of a command can follow. */
 export const COMMAND_ALIASES: readonly CommandAlias[] = [
   topLevelAlias('version -v -version', '--version'),
 
   // Topics
-  topLevelAlias('clusters ensembles', 'cluster ls', hasNoArgument),
-  topLevelAlias('services', 'containers ls', hasNoArgument),
-  topLevelAlias('locks', 'lock ls', hasNoArgument),
-  topLevelAlias('remotes', 'remote ls', hasNoArgument),
-  topLevelAlias('sessions', 'session ls', hasNoArgument),
-  topLevelAlias('clusters ensemble ensembles', 'cluster'),
-  topLevelAlias('container service services svc', 'containers'),
+  plural('clusters ensembles', 'cluster'),
+  plural('services', 'containers'),
+  ['leader', 'lock', 'remote', 'session'].flatMap((topic) => plural(`${topic}s`, topic)),
+  topLevelAlias('ensemble', 'cluster'),
+  topLevelAlias('container service svc', 'containers'),
   topLevelAlias('kv', 'config'),
   topLevelAlias('election', 'leader'),
-  topLevelAlias('locks', 'lock'),
-  topLevelAlias('remotes', 'remote'),
-  topLevelAlias('sessions', 'session'),
   topLevelAlias('zk znodes', 'znode'),
   topLevelAlias('user', 'cluster user'),
   withoutTopic('znode', 'acl quota'),
@@ -110,17 +117,23 @@ export const COMMAND_ALIASES: readonly CommandAlias[] = [
   synonyms('disk du', 'df', ['cluster']),
   // Without --no-create, a misspelled name would create an ensemble.
   aliasesIn('cluster')('scale resize', 'cluster up --no-create', setsCount),
+  aliasesIn('cluster scale NAME', 'cluster resize NAME')('N', 'cluster up NAME --no-create --size N'),
+  aliasesIn('cluster scale', 'cluster resize')('N', 'cluster up --no-create --size N'),
   aliasesIn('cluster')('upgrade', 'cluster up --no-create', setsImage),
   aliasesIn('cluster')('update', 'cluster up --no-create', (words) => words.some((word) => word.startsWith('-'))),
   ensembleAlias('kill', 'cluster fault kill', startsWithFaultTarget),
   ensembleAlias('pause', 'cluster fault pause', startsWithFaultTarget),
-  aliasesIn('cluster')('check doctor', 'doctor', hasNoArgument),
-  aliasesIn('cluster')('check doctor', 'doctor --cluster', startsWithName),
-  aliasesIn('cluster')('clients connections sessions', 'session ls', hasNoArgument),
-  aliasesIn('cluster')('clients connections sessions', 'session ls --cluster', startsWithName),
+  aliasesIn('cluster')('check doctor', 'doctor'),
+  aliasesIn(...CLIENT_LISTS)('NAME', 'session ls --cluster NAME'),
+  aliasesIn(...CLIENT_LISTS)('', 'session ls'),
   ensembleAlias('log', 'cluster logs'),
   ensembleAlias('health info', 'cluster status'),
-  ensembleAlias('monitor stats zktop', 'cluster top'),
+  synonyms('leader version', 'status', ['cluster']),
+  aliasesIn('cluster')('port', 'cluster env', hasAnyFlag('--json', '--format')),
+  aliasesIn('cluster port NAME')('2181', `cluster env NAME ${PRINT_ADDRESSES}`),
+  aliasesIn('cluster port')('2181', `cluster env ${PRINT_ADDRESSES}`),
+  aliasesIn('cluster')('port', `cluster env ${PRINT_ADDRESSES}`),
+  ensembleAlias('monitor zktop', 'cluster top'),
   synonyms('create', 'add', ['cluster user', 'remote']),
   synonyms('ps', 'ls', ['containers']),
   synonyms('log', 'logs', ['containers']),
@@ -144,11 +157,13 @@ export const COMMAND_ALIASES: readonly CommandAlias[] = [
   aliasesIn('snapshot', 'cluster snapshot')('inspect status', 'cluster backup inspect'),
   // With any other argument, the user may mean a znode.
   withoutTopic('cluster', 'backup restore', startsWithArchive),
+  ensembleAlias('snapshot', 'cluster backup', startsWithArchive),
+  aliasesIn('backup', 'snapshot', 'cluster snapshot')('NAME', 'cluster backup NAME', startsWithArchive),
   synonyms('put', 'set', ['config']),
   synonyms('unset', 'rm', ['config']),
   synonyms('import', 'apply', ['config']),
   synonyms('run', 'exec', ['config']),
-  synonyms('template', 'render', ['config']),
+  aliasesIn('', 'config')('template', 'config render'),
   withoutTopic('containers', 'agent deregister register resolve'),
   synonyms('unregister', 'deregister', ['containers']),
   synonyms('discover lookup', 'resolve', ['containers']),
@@ -156,6 +171,9 @@ export const COMMAND_ALIASES: readonly CommandAlias[] = [
   topLevelAlias('lock', 'lock hold', isOnlyPath),
   topLevelAlias('lock', 'lock run', startsWithPath),
   synonyms('exec', 'run', ['lock']),
+  aliasesIn('lock')('acquire', 'lock run', (_, hasCommand = false) => hasCommand),
+  synonyms('delete release rm unlock', 'break', ['lock']),
+  aliasesIn('', 'leader')('elect', 'leader watch', hasAnyFlag('-l', '--listen')),
   aliasesIn('', 'leader')('campaign elect', 'leader run'),
   synonyms('observe', 'watch', ['leader']),
   zkCliAlias('put', 'znode set --parents', hasPath),
@@ -173,10 +191,13 @@ export const COMMAND_ALIASES: readonly CommandAlias[] = [
   zkCliAlias('setquota', 'znode quota set'),
   zkCliAlias('listquota', 'znode quota get'),
   zkCliAlias('delquota', 'znode quota rm', hasExactPath),
+  aliasesIn('znode')('config', 'znode get /zookeeper/config', hasNoArgument),
   synonyms('list ls', 'get', ['znode acl', 'znode quota']),
 
   // zk-shell, zookeepercli, ClickHouse's client and Solr
   zkCliAlias('cat', 'znode get'),
+  aliasesIn(...GREP_COMMANDS)('PATH', 'znode find PATH --lines --data', startsWithPattern),
+  aliasesIn(...GREP_COMMANDS)('', 'znode find --lines --data', startsWithPattern),
   zkCliAlias('exists', 'znode stat'),
   zkCliAlias('count', 'znode du --count'),
   zkCliAlias('lsr', 'znode ls --recursive'),
@@ -214,7 +235,7 @@ export const USE_AUTH = 'set ZKD_AUTH=digest:USER:PASSWORD, or use --auth-file P
 export const UPLOAD_FOLDER = 'To upload a folder: zkd znode import FOLDER PATH';
 export const DOWNLOAD_FOLDER = 'To download a tree as a folder: zkd znode export PATH --dir FOLDER';
 export const SHELL = "Open ZooKeeper's own zkCli.sh in a member: zkd cluster shell";
-export const COMPOSE = `To give a compose project an ensemble (see ${manualPage('compose.md')}): zkd cluster up --alias zookeeper`;
+const COMPOSE = `To give a compose project an ensemble (see ${manualPage('compose.md')}): zkd cluster up --alias zookeeper`;
 const ZNODE_SHELL = 'For a prompt that accepts the commands of zkCli.sh: zkd znode shell';
 const ADD_REMOTE = 'To give a ZooKeeper a name: zkd remote add NAME --connect HOST:PORT';
 const RUN_SERVICE = 'zkd containers run IMAGE';
@@ -224,7 +245,6 @@ const REMOVE_UNUSED = [
   'To find the ensembles that are stopped: zkd cluster ls',
   'To remove one with its data: zkd cluster down NAME --volumes',
 ];
-const STATUS = ['zkd cluster status', 'For any other ZooKeeper: zkd cluster status --connect HOST:PORT'];
 
 export const COMMAND_HINTS: readonly CommandHint[] = [
   topLevel(
@@ -236,31 +256,20 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
   hintsFor('remote')('use switch select', 'Pass --cluster NAME to each command, or set ZKD_CLUSTER=NAME'),
   topLevel('compose docker-compose', COMPOSE),
 
-  // zkCli.sh. Some of these are aliases if a valid path follows.
-  zkCli('ls list ls2', 'zkd znode ls PATH'),
-  zkCli('get', 'zkd znode get PATH'),
-  zkCli('set', 'zkd znode set PATH DATA'),
-  zkCli('put', 'zkd znode set PATH DATA --parents'),
-  zkCli('create', 'zkd znode create PATH DATA'),
-  zkCli('delete del', 'zkd znode rm PATH'),
+  // zkCli.sh
+  zkCli('ls2', 'zkd znode ls PATH'),
   zkCli('deleteall rmr', 'zkd znode rm PATH --recursive', 'Check the path: it must not end with a slash'),
-  zkCli('stat', 'zkd znode stat PATH'),
-  zkCli('setAcl', 'zkd znode acl set PATH ACL'),
-  zkCli('delquota', 'zkd znode quota rm PATH'),
   zkCli('addauth', `To authenticate a command, ${USE_AUTH}`, ZNODE_SHELL),
   zkCli('printwatches', 'zkd znode watch PATH'),
   zkCli('removewatches', 'A watch ends with the command that has set it, so there is nothing to remove'),
-  zkCli('getEphemerals', 'zkd znode find PATH --kind ephemeral'),
   zkCli('getAllChildrenNumber', 'To count, which can block a server with a large tree: zkd znode du PATH --count'),
   zkCli('reconfig', 'To add or remove members: zkd cluster up NAME --size N'),
   zkCli('cd pwd sync whoami', ZNODE_SHELL),
-  hintsFor('znode')('config', 'zkd znode get /zookeeper/config'),
   hintsFor('', 'cluster', 'znode')('zk-shell zk_shell', ZNODE_SHELL, SHELL),
 
   // zk-shell, zookeepercli, ClickHouse's client and Solr
   zkCli('grep search', GREP),
   zkCli('igrep', `The search is case-sensitive, so write both cases of each letter, such as [Aa]: ${GREP}`),
-  zkCli('mv mvr move rename', 'zkd znode mv FROM TO'),
   zkCli('upconfig upload', UPLOAD_FOLDER),
   zkCli('downconfig download', DOWNLOAD_FOLDER),
 
@@ -271,11 +280,9 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
     'To list sessions and ephemeral znodes, which can block writes: zkd cluster query dump',
     'To save the data: zkd cluster backup FILE',
   ),
-  ensemble('hash', 'zkd cluster query hash'),
   ensemble('nc netcat', 'zkd cluster query WORD'),
   ensemble('metrics', 'zkd cluster top', 'For Prometheus: zkd doctor --output prometheus'),
-  topLevel('clients connections', 'zkd session ls --cluster NAME'),
-  hintsFor('cluster')('leader version', ...STATUS),
+  ensemble('stats', 'For CPU and memory: docker stats $(zkd cluster ps NAME -q)', 'For requests: zkd cluster top'),
 
   // Ensembles. Some of these are aliases if the matching flag follows.
   topLevel('run', 'To start an ensemble: zkd cluster up', `To start a service: ${RUN_SERVICE}`),
@@ -299,14 +306,10 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
     'close expire kill rm',
     "To expire a container's sessions: zkd cluster fault expire --container NAME --cluster NAME",
   ),
-  hintsFor('cluster')('port', 'zkd cluster env NAME'),
-  topLevel('backup', 'zkd cluster backup NAME FILE'),
-  ensemble('snapshot', 'zkd cluster backup NAME FILE'),
 
   // Locks, services and configuration
   hintsFor('lock')('acquire', 'zkd lock run PATH -- COMMAND', 'To hold it until Ctrl-C: zkd lock hold PATH'),
   hintsFor('lock')('get', 'To see who holds it: zkd lock inspect PATH', 'To acquire it: zkd lock run PATH -- COMMAND'),
-  hintsFor('lock')('delete release rm unlock', 'To take a lock away from its holder: zkd lock break PATH'),
   hintsFor('containers')('maint', 'zkd containers drain CONTAINER', 'zkd containers undrain CONTAINER'),
   hintsFor('containers')('get', 'zkd containers ls SERVICE', 'For one address: zkd containers resolve SERVICE'),
   hintsFor('containers')('create', `To create and start containers: ${RUN_SERVICE}`),
@@ -328,5 +331,5 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
     'history rollback undo',
     'To list the changes of all keys, with a command that undoes the last one: zkd znode history /config --recursive',
   ),
-  hintsFor('', 'config')('confd template', 'zkd config render TEMPLATE --out FILE'),
+  hintsFor('', 'config')('confd', 'zkd config render TEMPLATE --out FILE'),
 ];

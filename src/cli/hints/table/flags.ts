@@ -2,6 +2,7 @@
  * The flags that users know from docker, zkCli.sh and other tools. As with commands, a flag with exactly one meaning is
  * a hidden alias, and the others get a hint. No alias stands for `--yes` or `--force`.
  */
+import { toNamePattern } from '../wildcard.js';
 import { USE_AUTH } from './commands.js';
 import { translateImageVariable } from './image-variables.js';
 import { createsEnsemble, forcesAsInDocker, hasFlag, isCommand, takesEnsembleSettings, type Scope } from './scope.js';
@@ -25,7 +26,12 @@ export interface FlagHint {
 }
 
 const anyValue: Conversion = (value) => [value];
-const wholeNumber: Conversion = (value) => (/^\d+$/.test(value) ? [value] : undefined);
+const matching =
+  (pattern: RegExp): Conversion =>
+  (value) =>
+    pattern.test(value) ? [value] : undefined;
+const wholeNumber = matching(/^\d+$/);
+const fileName = matching(/[./]/);
 const onlyJson: Conversion = (value) => (value === 'json' ? [] : undefined);
 
 /** Accepts a port, or docker's mapping of a port to ZooKeeper's client port. */
@@ -38,6 +44,15 @@ const durationIn =
     if (/^[\d.]+$/.test(value)) return [`${value.replace(/^\./, '0.')}${unit}`];
     return /^\d/.test(value) ? [value] : undefined;
   };
+
+/** Accepts the wildcards `*` and `?`, but no classes or escapes. */
+const namePattern: Conversion = (value) => (/[[\\]/.test(value) ? undefined : [toNamePattern(value)]);
+
+/** Accepts `+N` and `-N`. find counts only whole days, so that `+1` means at least two days. */
+const daysAgo: Conversion = (value) => {
+  if (/^\+\d+$/.test(value)) return ['--older-than', `${Number(value) + 1}d`];
+  return /^-\d+$/.test(value) ? ['--newer-than', `${value.slice(1)}d`] : undefined;
+};
 
 function alias(flags: string, appliesTo: Scope, replacement: string, convert?: Conversion): FlagAlias {
   return { flags: flags.split(' '), appliesTo, replacement: replacement.split(' ').filter(Boolean), convert };
@@ -81,6 +96,14 @@ const printsWithout =
   (command) =>
     !command.flags.includes(flag) && !writesFile(command);
 
+const runsInForeground: Scope = ({ name, argv = [], child }) =>
+  name === 'containers run' ? argv.includes('--rm') : name === 'cluster run' && child !== undefined;
+const startsContainers = isCommand('cluster up', 'cluster run', 'containers run', 'lb up');
+/** The file becomes the second argument. */
+const isExportAfterPath: Scope = ({ name, argv }) => name === 'znode export' && argv?.[0]?.startsWith('/') === true;
+/** In the other commands, `--host` could mean the engine or the address of an instance. */
+const isAboutServers: Scope = ({ name, flags }) => flags.includes('connect') && !/^(containers|lb) /.test(name);
+
 export const USE_SETTINGS = 'use --set KEY=VALUE for zoo.cfg, and --heap SIZE or --java-options OPTIONS for Java';
 const SERVER_FLAGS = '-server --server --servers --zookeeper --endpoints -z --zk-host';
 const LOGIN_FLAGS = '--auth-file --client-config -client-configuration';
@@ -93,7 +116,7 @@ export const LEADING_FLAGS = {
 
 export const FLAG_ALIASES: readonly FlagAlias[] = [
   // docker and compose
-  ignored('-d --detach', isCommand('cluster up', 'cluster run', 'containers run', 'lb up')),
+  ignored('-d --detach', (command) => startsContainers(command) && !runsInForeground(command)),
   ignored('--remove-orphans', isClusterCommand('up down')),
   ignored('-i -t', isCommand('cluster shell')),
   ignored('-a --all', isClusterCommand('ps ls')),
@@ -120,17 +143,25 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
   alias('-n --lines', hasFlag('tail'), '--tail', anyValue),
   alias('-t', hasFlag('timestamps'), '--timestamps'),
   alias('--no-stream', isCommand('cluster top'), '--count 1'),
-  alias('--format', selectsFormatWithOutput, '--output', (value) => (/^[a-z]+$/.test(value) ? [value] : undefined)),
+  alias('--format', selectsFormatWithOutput, '--output', matching(/^[a-z]+$/)),
   alias('--format', (command) => printsWithout('format')(command) && !hasFlag('output')(command), '--json', onlyJson),
 
   // kubectl, etcdctl and consul
   alias('-o', (command) => printsWithout('output')(command) && !hasFlag('close')(command), '--json', onlyJson),
   alias('--output', printsWithout('output'), '--json', onlyJson),
-  alias('-o --output', isCommand('config render'), '--out', (value) => (/[./]/.test(value) ? [value] : undefined)),
+  alias('-o --output', isCommand('config render'), '--out', fileName),
+  alias('-o --output', isExportAfterPath, '', fileName),
   alias('-f --file', isCommand('config apply', 'config diff'), '', anyValue),
   alias('-w', isCommand('config render', 'config sync', 'lb sync'), '--watch'),
   alias('-recurse --recurse', hasFlag('recursive'), '--recursive'),
   ignored('--prefix', isCommand('config export', 'config ls', 'config watch')),
+  alias('--prefix', isCommand('znode ls', 'znode watch'), '--recursive'),
+  ignored('-l --listen', isCommand('leader watch')),
+  alias('--ignore-not-found --ignore-missing --if-exists', hasFlag('missing-ok'), '--missing-ok'),
+  ignored('--ignore-not-found --ignore-missing --if-exists --missing-ok', isCommand('cluster down')),
+  alias('--absent --delete --deleted --removed', hasFlag('gone'), '--gone'),
+  alias('--no-header', hasFlag('no-headers'), '--no-headers'),
+  ignored('--no-headers --no-header', isCommand('containers resolve')),
   alias('--name', isCommand('containers register'), '--service', anyValue),
 
   // flock
@@ -143,11 +174,13 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
 
   // zkCli.sh and Solr
   alias(SERVER_FLAGS, hasFlag('connect'), '--connect', anyValue),
+  alias('--host', isAboutServers, '--connect', matching(/^(?!\w+:\/\/)/)),
   alias('-client-configuration --zk-tls-config-file', hasFlag('client-config'), '--client-config', anyValue),
   alias('-v', hasFlag('version'), '--version', wholeNumber),
   alias('-c', isCommand('znode create'), '--container'),
   alias('-t', isCommand('znode create'), '--ttl', durationIn('ms')),
-  alias('--recursive', isCommand('znode create', 'znode set'), '--parents'),
+  alias('-s', isCommand('znode set'), '--json'),
+  alias('--recursive', isCommand('znode create'), '--parents'),
   alias('-n', isCommand('znode quota set'), '--count', anyValue),
   alias('-b', isCommand('znode quota set'), '--bytes', anyValue),
   alias('-N', isCommand('znode quota set'), '--hard-count', anyValue),
@@ -159,11 +192,13 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
 
   // Commands for files
   ignored('-r -R --recursive', isCommand('znode cp', 'znode mv', 'znode import', 'znode export')),
-  ignored('-h', isCommand('znode du', 'znode ls')),
+  ignored('-h', isCommand('cluster df')),
   alias('-maxdepth --maxdepth --max-depth', hasFlag('depth'), '--depth', wholeNumber),
   alias('-d', isCommand('znode du'), '--depth', wholeNumber),
   alias('-s', isCommand('znode du'), '--depth 0'),
   alias('-L', isCommand('znode tree'), '--depth', wholeNumber),
+  alias('-name', isCommand('znode find'), '--name', namePattern),
+  alias('-mtime', isCommand('znode find'), '', daysAgo),
   alias('-delete', isCommand('znode find'), '--delete'),
 ];
 
@@ -183,6 +218,7 @@ export const FLAG_HINTS: readonly FlagHint[] = [
     takesEnsembleSettings,
     'use --volume MOUNT for a file, such as ./jaas.conf:/conf/jaas.conf:ro. To start with existing data: zkd cluster restore NAME --from-volume VOLUME',
   ),
+  unsupported('-d --detach', runsInForeground, 'a job runs in the foreground until it ends'),
   instead('--hostname', hasFlag('alias'), 'use --alias NAME'),
   instead('--version --tag', takesEnsembleSettings, 'use --image REFERENCE, such as zookeeper:3.9'),
   instead(
@@ -198,16 +234,10 @@ export const FLAG_HINTS: readonly FlagHint[] = [
   instead('-o --output', isCommand('znode export'), 'pass the file as the last argument'),
   instead('-f --filter', isCommand('containers ls'), 'use --tag TAG, or run: zkd containers ls SERVICE'),
 
-  // kubectl
-  instead('--ignore-not-found --ignore-missing --if-exists', hasFlag('missing-ok'), 'use --missing-ok'),
-  omit('--missing-ok --ignore-not-found', isCommand('cluster down'), 'it also succeeds if the ensemble does not exist'),
-  instead('--absent --delete --deleted --removed', hasFlag('gone'), 'use --gone'),
-
   // flock and etcdctl
   omit('-x -e --exclusive', hasFlag('permits'), 'a lock is exclusive. If it also has readers, use --mode write'),
-  instead('-l --listen', isCommand('leader run'), 'run: zkd leader watch PATH'),
   instead('--prefix -recurse --recurse -r --recursive', isCommand('config get'), 'run: zkd config export PREFIX'),
-  instead('--prefix', hasFlag('recursive'), 'use --recursive'),
+  instead('--prefix', hasFlag('recursive'), 'use --recursive, which takes a whole path, not the start of a name'),
 
   // zkCli.sh
   instead('--host', hasFlag('connect'), 'use --connect HOST:PORT'),
@@ -218,7 +248,7 @@ export const FLAG_HINTS: readonly FlagHint[] = [
   ),
   instead('--auth -u --user --password', hasFlag('auth-file'), USE_AUTH),
   instead('-s', isCommand('znode ls'), 'use --long, or run: zkd znode stat PATH'),
-  instead('-s', isCommand('znode set'), 'add --json, which also prints the stat'),
+  instead('--recursive', isCommand('znode set'), 'use --parents to create the missing parents'),
   instead('-w --watch', isCommand('znode get', 'znode ls', 'znode stat'), 'run: zkd znode watch PATH'),
   instead('--force --overwrite', isCommand('znode create'), 'run: zkd znode set PATH DATA --parents'),
 

@@ -5,6 +5,8 @@ export interface CommandSummary {
   readonly name: string;
   /** The long names of its flags. */
   readonly flags: readonly string[];
+  /** The words before `--`, if the summary is about one call. */
+  readonly argv?: readonly string[];
   /** The user's own command, which follows `--`. */
   readonly child?: readonly string[] | undefined;
 }
