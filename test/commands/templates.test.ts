@@ -128,7 +128,7 @@ describe('a template', () => {
     await expect(readFile('github.env')).rejects.toThrow('ENOENT');
   });
 
-  it('is printed with -q, without the hint about --output name', async () => {
+  it('is printed with -q', async () => {
     expect(await world.run('cluster:ls', '-q --format {{.Name}}')).toMatchObject({ stdout: 'zk\n', stderr: '' });
   });
 

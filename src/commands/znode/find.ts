@@ -54,11 +54,17 @@ interface Search extends FindDisplay {
   readonly query: FindQuery;
 }
 
+interface ListFlags {
+  readonly lines: boolean;
+  readonly check: boolean;
+}
+
 export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
     'zookeeper-unavailable',
     'partial',
+    'negative',
     'denied',
     'refused',
   ];
@@ -88,6 +94,7 @@ export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
       exclusive: ['delete'],
       summary: 'Show the lines that match --data.',
     }),
+    ...advanced({ check: boolean({ exclusive: ['delete'], summary: 'Exit with 10 if nothing matches.' }) }),
     ...advanced(decodeFlag('Match and show URL-decoded names. For the real paths, use --json.')),
     delete: boolean({ summary: 'Remove the matches below PATH.' }),
     recursive: boolean({
@@ -113,21 +120,24 @@ export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
     const query = queryOf(flags);
     return this.sessions.run((session, signal): Promise<Streamed | DeleteResult> => {
       const search: Search = { session, signal, path: args.path, query, long: flags.long, decode: flags.decode };
-      return flags.delete ? this.#delete(search, flags.recursive) : this.#list(search, flags.lines);
+      return flags.delete ? this.#delete(search, flags.recursive) : this.#list(search, flags);
     });
   }
 
-  async #list(search: Search, withLines: boolean): Promise<Streamed> {
+  async #list(search: Search, { lines: withLines, check }: ListFlags): Promise<Streamed> {
     const { session, signal, path, query } = search;
     const hints = new SearchHints(query);
+    let hasMatch = false;
     try {
       for await (const node of findNodes(session, path, query, { signal, withLines, onVisit: hints.onVisit })) {
+        hasMatch = true;
         const isOutputOpen = await this.#printMatch(node, search);
         if (!isOutputOpen) break;
       }
     } finally {
       for (const warning of hints.warnings) this.output.printWarning(warning);
     }
+    if (check && !hasMatch) setExitCode('negative');
     return {};
   }
 

@@ -50,6 +50,7 @@ describe('cluster inspect', () => {
     const world = await worldWith({ size: 1 });
     const { stdout } = await inspect(world);
     expect(parse(stdout)).toMatchObject({ name: 'zk', size: 1, heap: '256m', clientPort: 2181, set: {} });
+    expect(stdout).toContain('# connect: 127.0.0.1:2181\n');
     expect(stdout).toContain('#   autopurge.purgeInterval=1\n');
     const { document } = await runJson('cluster:inspect', [], world);
     expect(document).toMatchObject({ settings: { heapBytes: 256 * 1024 ** 2 }, zooCfg: { initLimit: '10' } });

@@ -18,6 +18,12 @@ describe('znode find', () => {
     expect(await found('/app/alive', '--long')).toEqual([`/app/alive  2 bytes, ephemeral, ${owner}`]);
   });
 
+  it('with --check exits with 10 unless something matches', async () => {
+    expect(await world.run('find', ['/app', '--data', 'blue', '--check'])).toMatchObject({ exitCode: 0 });
+    expect(await world.run('find', ['/app', '--data', 'pink', '--check'])).toMatchObject({ exitCode: 10, stdout: '' });
+    expect(await world.run('find', ['/app', '--data', 'blue', '--check', '--delete'])).toMatchObject({ exitCode: 2 });
+  });
+
   it('prints one document per line with --json', async () => {
     const lines = (await world.run('find', ['/app', '--name', '^[ab]$', '--json'])).stdout.trimEnd().split('\n');
     expect(lines.map((line) => JSON.parse(line) as unknown)).toMatchObject([

@@ -196,8 +196,8 @@ export const COMMAND_ALIASES: readonly CommandAlias[] = [
 
   // zk-shell, zookeepercli, ClickHouse's client and Solr
   zkCliAlias('cat', 'znode get'),
-  aliasesIn(...GREP_COMMANDS)('PATH', 'znode find PATH --lines --data', startsWithPattern),
-  aliasesIn(...GREP_COMMANDS)('', 'znode find --lines --data', startsWithPattern),
+  aliasesIn(...GREP_COMMANDS)('PATH', 'znode find PATH --check --lines --data', startsWithPattern),
+  aliasesIn(...GREP_COMMANDS)('', 'znode find --check --lines --data', startsWithPattern),
   zkCliAlias('exists', 'znode stat'),
   zkCliAlias('count', 'znode du --count'),
   zkCliAlias('lsr', 'znode ls --recursive'),

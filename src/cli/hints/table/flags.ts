@@ -161,7 +161,7 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
   ignored('--ignore-not-found --ignore-missing --if-exists --missing-ok', isCommand('cluster down')),
   alias('--absent --delete --deleted --removed', hasFlag('gone'), '--gone'),
   alias('--no-header', hasFlag('no-headers'), '--no-headers'),
-  ignored('--no-headers --no-header', isCommand('containers resolve')),
+  ignored('--no-headers --no-header', isCommand('containers resolve', 'znode find')),
   alias('--name', isCommand('containers register'), '--service', anyValue),
 
   // flock
