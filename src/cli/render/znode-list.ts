@@ -19,7 +19,7 @@ function formatWithUnit(bytes: number): string {
 }
 
 interface SizeStyle {
-  readonly hasUnits: boolean;
+  readonly hasUnits?: boolean;
 }
 
 const sizeOf = (bytes: number, { hasUnits }: SizeStyle): string => (hasUnits ? formatWithUnit(bytes) : String(bytes));

@@ -13,7 +13,7 @@ export default class ClusterInspect extends ClusterCommand<ClusterSettings> {
     { description: 'Print them as JSON, for a script', command: '<%= config.bin %> cluster inspect zk --json' },
     {
       description: 'Print the connection string',
-      command: "<%= config.bin %> cluster inspect zk --format '{{.connect}}'",
+      command: '<%= config.bin %> cluster inspect zk --json | jq -r .connect',
     },
   ];
   static override args = clusterArgument;
