@@ -59,7 +59,7 @@ describe('a command or flag', () => {
 
   it('has a description on the same line', async () => {
     const { stdout } = await complete(['cluster', 'ls', '--']);
-    expect(stdout).toContain('--quiet\tPrint only errors on stderr.\n');
+    expect(stdout).toContain('--quiet\tPrint only errors on stderr. In a list, -q also prints only the names.\n');
     for (const line of stdout.trimEnd().split('\n').slice(1)) expect(line).toMatch(/^--[a-z-]+\t\S.*$/);
   });
 });
