@@ -93,7 +93,7 @@ export class Output {
     return this.#options.isJson() || this.#options.hasTemplate;
   }
 
-  /** Whether `-q` selects the format `name`, as in docker. It does so in a list, unless a flag selects another format. */
+  /** Whether `-q` selects the format `name`, as in docker. It does so in a list without another format. */
   get isNameList(): boolean {
     const { invocation } = this.#options;
     const isList = invocation.accepts('no-headers');
