@@ -1,7 +1,7 @@
 /** `--format` takes docker's templates. test/unit/cli/template.test.ts covers the syntax and the values. */
 import { readFile } from 'node:fs/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { printsRows, takesTemplate } from '../../src/cli/output/template/commands.js';
+import { takesTemplate } from '../../src/cli/output/template/commands.js';
 import { ZkdError } from '../../src/errors.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { flagsOf, loadCommands } from '../support/commands.js';
@@ -53,6 +53,7 @@ describe('a template', () => {
   it.each([
     ['cluster:status', '--format {{.Healthy}}', 'true\n'],
     ['cluster:inspect', '-f {{.Settings.Size}}', '3\n'],
+    ['cluster:inspect', '-f {{.Connect}}', '127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183\n'],
     ['cluster:env', '--format {{.zkd_cluster}}', 'zk\n'],
     ['config:get', 'shop/url --format {{.Value}}', 'old\n'],
     ['leader:inspect', '/leaders/cron --format {{.Election.Path}}', '/leaders/cron\n'],
@@ -127,7 +128,7 @@ describe('a template', () => {
     await expect(readFile('github.env')).rejects.toThrow('ENOENT');
   });
 
-  it('is printed with -q, without the hint about --output name', async () => {
+  it('is printed with -q', async () => {
     expect(await world.run('cluster:ls', '-q --format {{.Name}}')).toMatchObject({ stdout: 'zk\n', stderr: '' });
   });
 
@@ -180,23 +181,14 @@ describe('before it connects, a command rejects', () => {
     expect(result.stderr).toMatch(/^Error: Unknown field \.Nothing\. The fields are: \w+/);
   });
 
-  it.each(commands.filter(printsRows))('--no-headers of $name, and shows a valid template', async ({ id, name }) => {
-    const { stderr } = await runOffline(id, `${argumentsOf(name)} --no-headers`);
-    const [, template] = /--format '(.+)'/.exec(stderr) ?? [];
-    expect(template).toMatch(/^\{\{\.\w+\}\}$/);
-    const result = await runOffline(id, `${argumentsOf(name)} --format ${template}`);
-    expect(result.stderr).not.toContain('Unknown');
-  });
-
   it.each([
-    ['containers:ls', 'web --format {{range\t.Tags}} --cluster zk', "ls web --cluster zk --json | jq '.containers[]'"],
-    ['lock:inspect', '/a -f {{if\t.Lock.Held}}', 'zkd lock inspect /a --json | jq .'],
-    ['znode:ls', '/a --format={{.Name', 'zkd znode ls /a --json | jq .'],
-    ['cluster:status', '--watch --format {{.Healthy}}', 'zkd cluster status --watch --json | jq .'],
-  ])('%s %s, and shows the form with jq', async (id, line, form) => {
+    ['containers:ls', 'web --format {{range\t.Tags}} --cluster zk'],
+    ['lock:inspect', '/a -f {{if\t.Lock.Held}}'],
+    ['cluster:status', '--watch --format {{.Healthy}}'],
+  ])('%s %s, and suggests jq', async (id, line) => {
     const result = await runOffline(id, line);
     expect(result).toMatchObject(REJECTED);
-    expect(result.stderr).toContain(form);
+    expect(result.stderr).toContain('Use --json, and filter it with jq');
   });
 
   it.each([

@@ -17,6 +17,7 @@ import { contextOf, type CommandContext } from '../command-context.js';
 import { formatStack, type Failure } from '../failure.js';
 import { ownExitBase } from '../flags/common/child.js';
 import { hasJsonFlag } from '../flags/common/output.js';
+import { hasEnsembleArgument } from '../flags/target/names.js';
 import { restoreAccountVariables } from '../input/account-variables.js';
 import { normalizeBooleanVariables } from '../input/boolean-variables.js';
 import { removeCarriageReturns } from '../input/carriage-returns.js';
@@ -70,7 +71,7 @@ export abstract class ReportingCommand extends Command {
   protected override async _run<Result>(): Promise<Result> {
     const result = await super._run<Result>();
     if (!this.#template || !result) return result;
-    const chunks = this.#template.render(result, this.output.style.stdout, this.output.templateRows);
+    const chunks = this.#template.render(result, this.output.layout, this.output.templateRows);
     await this.output.writeChunks(chunks).catch((error: unknown) => this.catch(error as Error));
     return result;
   }
@@ -123,8 +124,11 @@ export abstract class ReportingCommand extends Command {
     if (mayHaveTemplate) this.#templateFlag = await this.#findTemplateFlag(command);
     const line = { command, flags: { ...this.definedFlags, ...this.#templateFlag }, env, child };
     const invocation = await readInvocation(this.argv, line);
+    // The name of an ensemble has no colon, dot or slash, unlike an address, an image or a file.
+    const hasOtherName = hasEnsembleArgument(command) && invocation.rawArguments.some((word) => /[:./]/.test(word));
+    const mayHaveAliases = hasOtherName || invocation.hasUnknownWords(Object.keys(this.ctor.args).length);
     // The shell has its own translation, which follows zkCli.sh.
-    if (shell || !invocation.hasUnknownWords(Object.keys(this.ctor.args).length)) return invocation;
+    if (shell || !mayHaveAliases) return invocation;
     const { resolveFlagAliases } = await import('../hints/flag-aliases.js');
     const resolved = resolveFlagAliases(this.argv, invocation);
     this.argv = resolved.argv;
@@ -141,9 +145,9 @@ export abstract class ReportingCommand extends Command {
   protected async prepareTemplate(isChanging: boolean): Promise<readonly string[]> {
     if (!this.#templateFlag) return [];
     const { compileTemplate } = await import('../output/template/compile.js');
-    const { invocation, argv, isStream } = this;
+    const { invocation, isStream } = this;
     const text = invocation.explicitValueOf('format') ?? '';
-    this.#template = compileTemplate(text, { command: invocation.command, argv, isChanging, isStream });
+    this.#template = compileTemplate(text, { command: invocation.command, isChanging, isStream });
     return this.#template.requiredFlags;
   }
 
