@@ -16,7 +16,9 @@ export {
   withRandomSuffix,
   withTemporaryContainer,
 } from './observe/temporary-containers.js';
-export { takeDown } from './actions/removal/down.js';
+export { takeDown, type DownResult } from './actions/removal/down.js';
+export { checkVolumes, predictVolumes, removePassedVolumes, type VolumeOutcome } from './apply/app-volumes.js';
+export { listPassedVolumes, withPassedVolumes } from './model/passed-volumes.js';
 export type { RemovalResult } from './actions/removal/removal-result.js';
 export { removeContainers } from './actions/removal/remove-containers.js';
 export {

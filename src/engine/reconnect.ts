@@ -1,5 +1,6 @@
 /** Reconnects containers whose network was removed and created again, as happens when an ensemble is recreated. */
 import { hasReason } from '../errors.js';
+import { explicitAliases } from './container-state.js';
 import type { ContainerSummary, Engine } from './engine.js';
 
 /** These networks cannot be removed, and engines list a container's attachment to them under different names. */
@@ -11,7 +12,7 @@ export function hasLostNetwork({ networks }: Pick<ContainerSummary, 'networks'>,
   return !networks.some(({ name, id }) => name === network || id.startsWith(network));
 }
 
-/** Starts a container on the network that has this name now. */
+/** Starts a container on the network that has this name now. It keeps the aliases that it had on the removed one. */
 export async function startOnNetwork(engine: Engine, id: string, network: string): Promise<void> {
   const container = await engine.findContainer(id);
   if (container && hasLostNetwork(container, network)) await engine.connectNetwork(network, id);
@@ -20,7 +21,7 @@ export async function startOnNetwork(engine: Engine, id: string, network: string
   } catch (error) {
     if (!hasReason(error, 'no-such-network')) throw error;
     // A stopped container remembers the id of the removed network.
-    await engine.connectNetwork(network, id);
+    await engine.connectNetwork(network, id, container && explicitAliases(container, network));
     await engine.startContainer(id);
   }
 }

@@ -151,6 +151,15 @@ const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
     fails: true,
   },
   'containers:run': { line: `${WEB} web:1`, rejected: `${WEB} --pull never web:3` },
+  'containers:start': {
+    line: 'web',
+    rejected: 'missing',
+    async prepare(world) {
+      await withService(world);
+      await world.prepare('containers:stop', 'web');
+    },
+  },
+  'containers:stop': { line: 'web', rejected: 'missing', prepare: withService },
   'containers:undrain': {
     line: 'web-1',
     rejected: 'missing',

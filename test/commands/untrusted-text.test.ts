@@ -213,6 +213,8 @@ async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise
     'containers:exec': { argv: [text, '--', 'true'] },
     'containers:wait': { argv: ['web'] },
     'containers:restart': { argv: [text, '--dry-run'] },
+    'containers:stop': { argv: [text, '--dry-run'] },
+    'containers:start': { argv: [text, '--dry-run'] },
     'containers:drain': { argv: ['worker-1'] },
     'containers:undrain': { argv: ['worker-1', '--timeout', '100ms'] },
     'containers:deregister': { argv: ['worker-1'] },

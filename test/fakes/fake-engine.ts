@@ -1183,6 +1183,7 @@ export class FakeEngine implements port.Engine {
       lastHealthCheck: container.lastHealthCheck,
       healthCheck: spec.healthCheck,
       hasOwnPidNamespace: true,
+      autoRemove: spec.autoRemove ?? false,
       networkAliases: Object.fromEntries([...container.networks].map(([name, { aliases }]) => [name, aliases])),
       command: spec.command ?? image.command ?? [],
       configuredPorts: [...(spec.ports ?? [])],

@@ -22,6 +22,4 @@ jobs:
       - run: zkd cluster env --format github
       - run: make test
       - if: always()
-        run: zkd cluster down "$ZKD_CLUSTER" --volumes --force
-      - if: always()
-        run: zkd containers rm shop --force --volumes --missing-ok
+        run: zkd cluster down "$ZKD_CLUSTER" --services --volumes

@@ -15,6 +15,8 @@ const GUIDES: Readonly<Record<string, readonly string[]>> = {
     'containers rm',
     'containers rollout',
     'containers run',
+    'containers start',
+    'containers stop',
     'containers undrain',
     'containers wait',
   ],

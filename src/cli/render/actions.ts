@@ -1,6 +1,6 @@
 /** Formats the actions on ensemble members for people. */
-import { parseVolumeName, type ActionResult, type RemovalResult } from '../../cluster/index.js';
-import { pluralize } from '../../runtime/text/plural.js';
+import { parseVolumeName, type ActionResult, type DownResult, type RemovalResult } from '../../cluster/index.js';
+import { formatCount, pluralize } from '../../runtime/text/plural.js';
 import type { Style } from '../terminal/style.js';
 
 /**
@@ -32,6 +32,20 @@ function hasDeletedData({ members, volumes, kept, dryRun }: RemovalResult, remov
   if (dryRun) return false;
   // An ephemeral ensemble keeps no volumes.
   return (removesVolumes && volumes.length > 0) || (members.length > 0 && kept.length === 0);
+}
+
+/** Formats what `down --services` has done to the services. A dry run also names their anonymous volumes. */
+export function renderRemovedServices({ services, dryRun }: DownResult): string[] {
+  if (!services) return [];
+  const { containers, keptVolumes, removedVolumes = [] } = services;
+  const outcome = dryRun ? 'would be removed' : 'removed';
+  const lines = [
+    ...containers.map((name) => `${name}: ${outcome}`),
+    ...keptVolumes.map((volume) => `volume ${volume}: kept`),
+  ];
+  if (dryRun) return [...lines, ...removedVolumes.map((volume) => `volume ${volume}: ${outcome}`)];
+  if (removedVolumes.length === 0) return lines;
+  return [...lines, `services: deleted the data in ${formatCount(removedVolumes.length, 'anonymous volume')}`];
 }
 
 export function renderRemoval({ cluster, changed, members, volumes, dryRun }: RemovalResult): string {

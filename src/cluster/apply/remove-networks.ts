@@ -1,12 +1,10 @@
 /** Removes the networks of an ensemble, and finds other containers that use them. */
-import { COMPOSE_LABEL, type Engine } from '../../engine/index.js';
+import { COMPOSE_LABEL, type ContainerSummary, type Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { APP_LABEL, suggestServiceRemovals } from '../observe/app-containers.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { step } from '../../runtime/step-observer.js';
-import { quorumOf } from '../../zookeeper/index.js';
 import type { ActionContext } from '../../action-context.js';
 
 export interface ExternalContainer {
@@ -29,29 +27,35 @@ export async function findExternalContainers(engine: Engine, observed: ObservedE
     .map(({ containerName, containerId, network }) => ({ name: containerName, id: containerId, network }));
 }
 
-/** Creates the error for other containers on the ensemble's network, with suggestions to remove or keep them. */
+/**
+ * Creates the error for other containers on the ensemble's network, with suggestions to remove or keep them. `services`
+ * are the containers that zkd has created for the ensemble.
+ */
 export async function networkInUseError(
   engine: Engine,
-  { name, members, record }: ObservedEnsemble,
+  { name, volumes }: { readonly name: string; readonly volumes: boolean },
   conflicts: readonly ExternalContainer[],
+  services: readonly ContainerSummary[],
 ): Promise<ZkdError> {
   const names = conflicts.map((other) => other.name);
-  const ignoreFailure = ignoreError('The list only improves the suggestions', { fallback: [] });
-  const all = await engine.listContainers({}).catch(ignoreFailure);
-  const attached = all.filter(({ id }) => conflicts.some((other) => other.id === id));
-  const running = [...members.values()].filter(({ container }) => container.state === 'running');
-  // `containers rm` fails without ZooKeeper.
-  const mayServe = running.length >= quorumOf(record?.settings.size ?? 1);
-  const own = attached.filter(({ labels }) => mayServe && labels[APP_LABEL.cluster] === name);
-  const removals = await suggestServiceRemovals(engine, own, { force: true }).catch(ignoreFailure);
+  const foreign = conflicts.filter(({ id }) => !services.some((service) => service.id === id));
+  const all = await engine
+    .listContainers({})
+    .catch(ignoreError('The list only improves the suggestions', { fallback: [] }));
+  const attached = all.filter(({ id }) => foreign.some((other) => other.id === id));
   const composeConflicts = attached.filter(({ labels }) => COMPOSE_LABEL.project in labels);
   const projects = new Set(composeConflicts.map(({ labels }) => labels[COMPOSE_LABEL.project] ?? ''));
-  const others = names.filter((other) => !composeConflicts.some((container) => container.name === other));
+  const others = foreign.filter(({ id }) => !composeConflicts.some((container) => container.id === id));
   // Compose cannot start a stopped container again once its network has been removed.
   const suggestions: Suggestion[] = Array.from(projects, (project) => cmd`docker compose -p ${project} down`);
-  suggestions.push(...removals);
-  const stop = cmd`docker stop ${others}`;
-  if (others.length > 0) suggestions.push(removals.length > 0 ? advice`Or stop the containers: ${stop}` : stop);
+  if (others.length > 0) suggestions.push(cmd`docker stop ${others.map((other) => other.name)}`);
+  if (foreign.length < conflicts.length) {
+    const removal = cmd`zkd cluster down ${name} --services ${volumes ? ['--volumes'] : []}`;
+    suggestions.push(
+      advice`To remove the ensemble's services and balancers too: ${removal}`,
+      advice`To keep them, stop them first: ${cmd`zkd cluster stop ${name} --services`}`,
+    );
+  }
   if (projects.size > 0)
     suggestions.push(advice`To stop the ensemble and keep its network: ${cmd`zkd cluster stop ${name}`}`);
   suggestions.push('Or add --force to disconnect the containers without stopping them');

@@ -15,8 +15,8 @@ export const INDEX_FILE = 'export.json';
 const INDEX_KEY = 'zkdExport';
 /** All file names that an export may use. */
 const EXPORT_FILE =
-  /^(?:(?:export|status|engine)\.json|events\.txt|member-\d+\/(?:log\.txt|inspect\.json|configuration\.json|(?:srvr|mntr|conf|cons|dump)\.txt))$/;
-const EXPORT_SUBFOLDER = /^member-\d+\/$/;
+  /^(?:(?:export|status|engine)\.json|events\.txt|containers\/[\w.-]+\.txt|member-\d+\/(?:log\.txt|inspect\.json|configuration\.json|(?:srvr|mntr|conf|cons|dump)\.txt))$/;
+const EXPORT_SUBFOLDER = /^(?:member-\d+|containers)\/$/;
 
 export class ExportFolder {
   readonly path: string;

@@ -24,13 +24,16 @@ import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtim
 import { rollBack } from '../../runtime/rollback.js';
 import { compare } from '../../runtime/compare.js';
 import type { ActionContext } from '../../action-context.js';
-import { describeState } from '../../engine/index.js';
+import { describeState, type ContainerSummary } from '../../engine/index.js';
+import { listSecrets, redactOutput } from '../../runtime/text/application-secrets.js';
 
 export interface ExportRequest {
   readonly name: string;
   readonly directory: string;
   /** The members to export. An empty list means all members. */
   readonly members: readonly number[];
+  /** The containers of services, of which only the logs are exported. */
+  readonly services?: readonly ContainerSummary[];
   readonly tail?: number;
   readonly since?: string;
   readonly dryRun?: boolean;
@@ -109,7 +112,7 @@ class Exporter {
 
   async write(): Promise<readonly ExportGap[]> {
     const { engine, probe, signal } = this.#context;
-    const { name, members: requestedIds } = this.#request;
+    const { name, members: requestedIds, services = [] } = this.#request;
     const allIds = new Set([...membersOf(this.#observed).map(({ id }) => id), ...this.#observed.members.keys()]);
     const ids = [...allIds].filter((id) => requestedIds.length === 0 || requestedIds.includes(id));
     const configurations = await Promise.all(ids.map((id) => this.#readConfiguration(id)));
@@ -123,6 +126,7 @@ class Exporter {
       this.#exportJson('status.json', redactor, () => readStatus(engine, name, probe)),
       this.#tryExport(EVENTS_FILE, () => this.#folder.write(EVENTS_FILE, this.#readEvents())),
       ...ids.map((id, index) => this.#exportMember(id, configurations[index], redactor)),
+      ...services.map((container) => this.#exportServiceLog(container, redactor)),
     ]);
     signal.throwIfAborted();
     this.#missing.sort((a, b) => compare(a.file, b.file));
@@ -145,7 +149,7 @@ class Exporter {
       return;
     }
     await settleAll([
-      this.#exportLog(`${folder}/log.txt`, member, redactor),
+      this.#exportLog(`${folder}/log.txt`, member.container.id, (line) => redactor.text(line)),
       this.#exportJson(`${folder}/inspect.json`, redactor, async () => member.details ?? member.container),
       ...(files
         ? [this.#exportJson(`${folder}/configuration.json`, redactor, async () => parseConfiguration(files))]
@@ -165,10 +169,20 @@ class Exporter {
     }
   }
 
-  async #exportLog(file: string, { container }: ObservedMember, redactor: Redactor): Promise<void> {
+  async #exportServiceLog({ id, name }: ContainerSummary, redactor: Redactor): Promise<void> {
+    const file = `containers/${name}.txt`;
+    await this.#tryExport(file, async () => {
+      const container = await this.#context.engine.findContainer(id);
+      if (!container) throw new Error('its container is gone');
+      const secrets = listSecrets(container);
+      await this.#exportLog(file, id, (line) => redactor.text(redactOutput(line, secrets)));
+    });
+  }
+
+  async #exportLog(file: string, containerId: string, redact: (line: string) => string): Promise<void> {
     const { engine, signal } = this.#context;
     const { tail, since } = this.#request;
-    const lines = engine.logs(container.id, {
+    const lines = engine.logs(containerId, {
       signal,
       tail,
       since,
@@ -176,7 +190,7 @@ class Exporter {
     const pieces = async function* () {
       for await (const batch of inBatches(lines, BATCH_CHARS)) {
         signal.throwIfAborted();
-        yield batch.map(({ time, stream, line }) => `${time} ${stream} ${redactor.text(line)}\n`).join('');
+        yield batch.map(({ time, stream, line }) => `${time} ${stream} ${redact(line)}\n`).join('');
       }
     };
     await this.#tryExport(file, () => this.#folder.write(file, pieces()));

@@ -62,26 +62,19 @@ export async function selectWithOwnLabel<Container extends ContainerSummary>(
   return containers.filter((_, index) => isOwn[index]);
 }
 
-interface RemovalAdvice {
-  readonly selectedRoot?: string;
-  /** Whether to skip the prompt. It protects the running service of an ensemble that the user has not selected. */
-  readonly force?: boolean;
-}
-
 /** Suggests `containers rm` for each service that `containers run` has created for a managed ensemble. */
 export async function suggestServiceRemovals(
   engine: Engine,
   containers: readonly ContainerSummary[],
-  { selectedRoot = DEFAULT_ROOT, force = false }: RemovalAdvice,
+  { selectedRoot = DEFAULT_ROOT }: { readonly selectedRoot?: string },
 ): Promise<Suggestion[]> {
   const created = await selectWithOwnLabel(engine, containers, APP_LABEL.run);
-  const forceFlag = force ? ['--force'] : [];
   const suggestions = new Map<string, Suggestion>();
   for (const { labels } of created) {
     const { 'zkd.service': service, [APP_LABEL.cluster]: cluster, [APP_LABEL.root]: root = DEFAULT_ROOT } = labels;
     if (service === undefined || cluster === undefined) continue;
     const rootFlag = root === DEFAULT_ROOT && root === selectedRoot ? [] : ['--root', root];
-    const command = cmd`zkd containers rm ${service} --cluster ${cluster} ${rootFlag} ${forceFlag}`;
+    const command = cmd`zkd containers rm ${service} --cluster ${cluster} ${rootFlag}`;
     suggestions.set(String(command), advice`To remove the service: ${command}`);
   }
   return [...suggestions.values()];

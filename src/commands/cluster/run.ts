@@ -35,7 +35,7 @@ function withCommonFirst<Flags extends Readonly<Record<string, object>>>(flags: 
 const { 'replace-host': _replaceHost, ...creationFlags } = upFlags;
 const keepOnFailure = {
   ...upFlags['keep-on-failure'],
-  summary: 'Keep the ensemble if it does not become ready, if the COMMAND fails, or if zkd is killed.',
+  summary: 'Keep the ensemble and its services if it does not become ready, if the COMMAND fails, or if zkd is killed.',
 };
 
 export default class ClusterRun extends UpCommand {
@@ -44,7 +44,7 @@ export default class ClusterRun extends UpCommand {
   static override changes = true;
   static override summary = 'Run a command with a temporary ensemble, or create a new ensemble.';
   static override usage = 'cluster run [NAME] [-- COMMAND...]';
-  static override description = `With a COMMAND, zkd starts an ensemble with a unique name and free ports, and passes its address to the command in ZKD_CONNECT. When the command exits, zkd removes the ensemble with its data, and exits with the command's exit code.
+  static override description = `With a COMMAND, zkd starts an ensemble with a unique name and free ports, and passes its address to the command in ZKD_CONNECT. When the command exits, zkd removes the ensemble with its data, services and balancers, and exits with the command's exit code.
 Without a COMMAND, it works like "cluster up", but fails if the ensemble or its data volumes already exist. The ensemble then runs until you remove it.`;
   static override examples = [
     {
@@ -63,7 +63,8 @@ Without a COMMAND, it works like "cluster up", but fails if the ensemble or its 
     logs: string({
       env: 'ZKD_LOGS',
       helpValue: 'DIR',
-      summary: 'Export the server logs to this folder if the COMMAND or the start of the ensemble fails.',
+      summary:
+        'Export the logs of the servers and services to this folder if the COMMAND or the start of the ensemble fails.',
     }),
   });
 

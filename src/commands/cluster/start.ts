@@ -1,39 +1,102 @@
+import { boolean } from '@oclif/core/flags';
+import type { ActionContext } from '../../action-context.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { membersFlag } from '../../cli/flags/cluster/member.js';
+import { rejectServicesWithMembers } from '../../cli/flags/cluster/services.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { renderActions } from '../../cli/render/actions.js';
 import { startMembers, type ActionResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { warnOnce } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import type { WokenServices } from '../../services/deployment/index.js';
 
-export default class ClusterStart extends ClusterCommand<ActionResult> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'partial', 'refused'];
+interface ClusterStartResult extends ActionResult {
+  /** Present only with --services. */
+  readonly services?: Pick<WokenServices, 'started' | 'leftStopped'>;
+}
+
+export default class ClusterStart extends ClusterCommand<ClusterStartResult> {
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'conflict',
+    'timeout',
+    'partial',
+    'refused',
+    'negative',
+    'zookeeper-unavailable',
+    'denied',
+  ];
   static override changes = true;
   static override summary = 'Start a stopped ensemble, or some of its members.';
   static override description =
     'Starts stopped containers, resumes paused ones, and waits until the members are in sync. It creates no containers: after "cluster down" or "cluster rm", use "cluster up".';
   static override examples = [
     { description: 'Start all members', command: '<%= config.bin %> cluster start zk' },
+    { description: 'Wake a whole environment', command: '<%= config.bin %> cluster start zk --services' },
     {
       description: 'Start two members, and wait up to two minutes for them',
       command: '<%= config.bin %> cluster start zk --member 1 --member 2 --timeout 2m',
     },
   ];
   static override args = clusterArgument;
-  static override flags = { ...membersFlag, ...waitFlag, ...timeoutFlag({ default: '60s' }), ...advanced(verboseFlag) };
+  static override flags = {
+    ...membersFlag,
+    services: boolean({
+      summary: 'Also start what "cluster stop --services" has stopped, and wait until it is in service.',
+    }),
+    ...waitFlag,
+    ...timeoutFlag({ default: '60s' }),
+    ...advanced(verboseFlag),
+  };
 
-  async run(): Promise<ActionResult> {
+  async run(): Promise<ClusterStartResult> {
     const parsed = await this.parse(ClusterStart);
     const name = await this.clusterName(parsed);
+    const { member, services, wait, timeout: timeoutMs } = parsed.flags;
+    const members = repeatedValues(member);
+    rejectServicesWithMembers(services, members);
     const context = await this.actionContext();
-    const { member, wait, timeout } = parsed.flags;
-    const result = await startMembers({ name, members: repeatedValues(member), wait, timeoutMs: timeout }, context);
+    const result = await startMembers({ name, members, wait, timeoutMs }, context);
+    const woken = services ? await this.#wakeServices(name, { wait, timeoutMs }, context) : undefined;
     this.output.print(renderActions(result, 'start', this.output.style.stdout));
+    if (woken) this.#printServices(woken);
     this.output.suggestNext(cmd`zkd cluster status ${name}`);
-    return result;
+    if (!woken) return result;
+    const { started, leftStopped } = woken;
+    return { ...result, changed: result.changed || started.length > 0, services: { started, leftStopped } };
+  }
+
+  async #wakeServices(
+    name: string,
+    { wait, timeoutMs }: { readonly wait: boolean; readonly timeoutMs: number },
+    context: ActionContext,
+  ): Promise<WokenServices> {
+    const { awaitServices, wakeServices } = await import('../../services/deployment/index.js');
+    const woken = await wakeServices(name, timeoutMs, context);
+    if (!wait || woken.replicas.length === 0) return woken;
+    const connection = await this.targets.connect(await this.targets.first(), { timeoutMs });
+    const session = await connection.open({ signal: context.signal });
+    try {
+      const observer = warnOnce(context.observer);
+      const isDefaultTimeout = !this.invocation.isSet('timeout');
+      await awaitServices(woken, { ...context, observer, session, cluster: name, timeoutMs, isDefaultTimeout });
+    } finally {
+      await session.close();
+    }
+    return woken;
+  }
+
+  #printServices({ started, leftStopped }: WokenServices): void {
+    for (const container of started) this.output.print(`${container}: started`);
+    if (leftStopped.length === 0) return;
+    const names = leftStopped.join(', ');
+    this.output.printInfo(
+      `These containers stay stopped, because "cluster stop --services" has not stopped them: ${names}`,
+    );
   }
 }

@@ -4,6 +4,7 @@ import { explicitClusterArgument } from '../../cli/flags/target/cluster.js';
 import { ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { membersFlag } from '../../cli/flags/cluster/member.js';
+import { rejectServicesWithMembers } from '../../cli/flags/cluster/services.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { renderActions } from '../../cli/render/actions.js';
@@ -11,7 +12,12 @@ import { stopMembers, type ActionResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
-export default class ClusterStop extends ClusterCommand<ActionResult> {
+interface ClusterStopResult extends ActionResult {
+  /** Present only with --services. */
+  readonly services?: { readonly stopped: readonly string[] };
+}
+
+export default class ClusterStop extends ClusterCommand<ClusterStopResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'partial', 'refused'];
   static override changes = true;
   static override summary = 'Stop an ensemble, or some of its members.';
@@ -19,6 +25,7 @@ export default class ClusterStop extends ClusterCommand<ActionResult> {
 With --member, the command refuses to stop members that the quorum needs, unless you pass --force.`;
   static override examples = [
     { description: 'Stop all members', command: '<%= config.bin %> cluster stop zk' },
+    { description: 'Put a whole environment to sleep', command: '<%= config.bin %> cluster stop zk --services' },
     {
       description: 'Stop one member, even if the ensemble loses its quorum',
       command: '<%= config.bin %> cluster stop zk --member 2 --force',
@@ -27,18 +34,31 @@ With --member, the command refuses to stop members that the quorum needs, unless
   static override args = explicitClusterArgument;
   static override flags = {
     ...membersFlag,
+    services: boolean({ summary: "First stop the ensemble's load balancers, services and jobs." }),
     force: boolean({ summary: 'Stop the members even if this loses the quorum, or data that exists only in memory.' }),
     ...advanced({ ...ignoredYesFlag, ...verboseFlag }),
   };
 
-  async run(): Promise<ActionResult> {
+  async run(): Promise<ClusterStopResult> {
     const parsed = await this.parse(ClusterStop);
     const name = await this.clusterName(parsed, { requiresExplicitName: true });
+    const { member, services, force } = parsed.flags;
+    const members = repeatedValues(member);
+    rejectServicesWithMembers(services, members);
     const context = await this.actionContext();
-    const { member, force } = parsed.flags;
-    const result = await stopMembers({ name, members: repeatedValues(member), force }, context);
+    let stopped: string[] = [];
+    const stopServices = async (): Promise<void> => {
+      const { putServicesToSleep } = await import('../../services/deployment/index.js');
+      stopped = await putServicesToSleep(name, context);
+    };
+    const result = await stopMembers(
+      { name, members, force, beforeStop: services ? stopServices : undefined },
+      context,
+    );
+    const changed = result.changed || stopped.length > 0;
+    for (const container of stopped) this.output.print(`${container}: stopped`);
     this.output.print(renderActions(result, 'stop', this.output.style.stdout));
-    if (result.changed) this.output.suggestNext(cmd`zkd cluster start ${name}`);
-    return result;
+    if (changed) this.output.suggestNext(cmd`zkd cluster start ${name} ${services ? ['--services'] : []}`);
+    return { ...result, changed, ...(services && { services: { stopped } }) };
   }
 }

@@ -5,7 +5,7 @@ import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { missingOkFlag, USE_MISSING_OK } from '../../cli/flags/common/missing-ok.js';
 import type { Engine } from '../../engine/index.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
-import { DEFAULT_ROOT, type RegistryIdentity } from '../../services/registry/index.js';
+import type { RegistryIdentity } from '../../services/registry/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatCount, pluralize } from '../../runtime/text/plural.js';
@@ -21,29 +21,28 @@ import {
   type ServiceRemoval,
   type ServiceRemovalContext,
 } from '../../services/deployment/index.js';
+import type { SkippedReplica } from '../../services/registry/replicas/index.js';
 import { selectForRemoval } from '../../cli/target/service-target.js';
 
-interface ContainersRmResult extends ServiceRemoval {
-  readonly dryRun: boolean;
-}
-
-/** The document for several services. */
-interface ContainersRmSeveral {
+interface ContainersRmResult {
   readonly services: readonly ServiceRemoval[];
+  /** The named containers that "containers run" has not created for this ensemble and root. */
+  readonly skipped: readonly SkippedReplica[];
   readonly changed: boolean;
   readonly dryRun: boolean;
 }
 
-type RemovalFlags = { readonly root: string; readonly volumes: boolean; readonly timeout: number };
+type RemovalFlags = { readonly root: string; readonly timeout: number };
 
-export default class ContainersRm extends DeploymentCommand<ContainersRmResult | ContainersRmSeveral> {
+export default class ContainersRm extends DeploymentCommand<ContainersRmResult> {
   static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'conflict', 'partial'];
   static override changes = true;
-  static override summary = 'Remove the containers of one or more services.';
-  static override description = `Removes the containers that "zkd containers run" has created for these services, for this ensemble and root. Running containers require --force or a confirmation, and get their stop signal first. Load balancers and named volumes are kept.
+  static override summary = 'Remove services, or some of their containers.';
+  static override description = `Removes the containers that "zkd containers run" has created for this ensemble and root, and skips any other container with a warning. Running containers require --force or a confirmation, and get their stop signal first. Load balancers and named volumes are kept.
 The command removes nothing if a name is unknown, and waits for rollouts of the services to end. If the ensemble no longer exists, pass its name with --cluster.`;
   static override examples = [
     { description: 'Stop and remove the service web', command: '<%= config.bin %> containers rm web --force' },
+    { description: 'Drain and remove one container', command: '<%= config.bin %> containers rm web-2 --force' },
     {
       description: 'Show what would be removed',
       command: '<%= config.bin %> containers rm web --dry-run',
@@ -54,30 +53,38 @@ The command removes nothing if a name is unknown, and waits for rollouts of the 
     },
   ];
   static override args = {
-    service: stringArg({ description: 'Names of the services.', required: true, multiple: true, ignoreStdin: true }),
+    service: stringArg({ description: 'Services, or some of their containers.', multiple: true, ignoreStdin: true }),
   };
   static override flags = {
     force: boolean({ char: 'f', summary: 'Stop and remove running containers without a prompt.' }),
-    volumes: boolean({ default: false, summary: 'Also remove the anonymous volumes of the containers.' }),
-    ...missingOkFlag('a service'),
+    volumes: boolean({ char: 'v', default: false, summary: 'Also remove the anonymous volumes of the containers.' }),
+    ...missingOkFlag('a service or a container'),
     ...dryRunFlag,
     ...yesFlag,
     ...DeploymentCommand.flags,
   };
 
-  async run(): Promise<ContainersRmResult | ContainersRmSeveral> {
+  async run(): Promise<ContainersRmResult> {
     const { args, flags } = await this.parse(ContainersRm);
-    const services = [...new Set(args.service)];
-    if (args.service.length > 1) rejectSwitchValue(this.argv, services);
-    for (const service of services) await this.#checkName(service, flags['missing-ok']);
-    const context = { ...(await this.#removalContext(services, flags)), removesVolumes: flags.volumes };
-    const plan = await planRemoval({ services, force: flags.force || flags.yes }, context);
-    const hasWork = plan.missing.length < services.length;
+    const names = [...new Set(args.service)];
+    if (names.length === 0) return this.#removeNothing(flags.force || flags['missing-ok']);
+    if (names.length > 1) rejectSwitchValue(this.argv, names);
+    for (const name of names) await this.#checkName(name, flags['missing-ok']);
+    const context = { ...(await this.#removalContext(names, flags)), removesVolumes: flags.volumes };
+    const plan = await planRemoval({ names, force: flags.force || flags.yes }, context);
     if (flags['missing-ok']) this.#printMissing(plan.missing);
-    else rejectMissing(plan.missing, hasWork);
-    const results = hasWork ? await this.execute(plan) : await plan.preview();
-    for (const result of results) this.#printResult(result);
-    return toDocument(results, this.isDryRun);
+    else rejectMissing(plan.missing, plan.hasWork);
+    const services = plan.hasWork ? await this.execute(plan) : await plan.preview();
+    for (const result of services) this.#printResult(result);
+    return { services, skipped: plan.skipped, changed: services.some(({ changed }) => changed), dryRun: this.isDryRun };
+  }
+
+  /** Like `rm -f`, it accepts an empty list, which `$(zkd containers ls -aq)` may produce. */
+  #removeNothing(isAccepted: boolean): ContainersRmResult {
+    if (!isAccepted)
+      throw new ZkdError('usage', 'No service or container specified', { suggestions: [cmd`zkd containers ls --all`] });
+    this.output.printInfo('No service or container specified; nothing to remove');
+    return { services: [], skipped: [], changed: false, dryRun: this.isDryRun };
   }
 
   /** Rejects `SERVICE/ID`. With `--missing-ok` it only warns, because a removed service may have had that name. */
@@ -91,10 +98,9 @@ The command removes nothing if a name is unknown, and waits for rollouts of the 
   }
 
   #printMissing(missing: readonly MissingService[]): void {
-    for (const { message, containerHint } of missing) {
+    for (const { message } of missing) {
       const [finding] = message.split('\n');
       this.output.printInfo(this.output.withTarget(`${finding}; nothing to remove`));
-      if (containerHint) this.output.printWarning(containerHint);
     }
   }
 
@@ -117,8 +123,9 @@ The command removes nothing if a name is unknown, and waits for rollouts of the 
     try {
       return await this.deploymentContext();
     } catch (error) {
+      const cluster = target.kind === 'ensemble' ? target.cluster : undefined;
       if (error instanceof ZkdError && error.code === 'zookeeper-unavailable')
-        throw leaseUnavailableError(error, services, target.kind === 'ensemble' ? target.cluster : undefined, flags);
+        throw leaseUnavailableError(error, services, { cluster, isDryRun: this.isDryRun });
       if (target.kind !== 'ensemble' || !hasReason(error, 'no-such-ensemble')) throw error;
       const { root, timeout: timeoutMs } = flags;
       const observer = await this.output.observer();
@@ -163,15 +170,7 @@ The command removes nothing if a name is unknown, and waits for rollouts of the 
 function rejectMissing(missing: readonly MissingService[], hasOthers: boolean): void {
   if (missing.length === 0) return;
   const error = missingServicesError(missing, hasOthers);
-  // With --missing-ok, the container that the user wants to remove would keep running.
-  if (missing.some(({ containerHint }) => containerHint)) throw error;
   throw error.with({ suggestions: [...error.suggestions, USE_MISSING_OK] });
-}
-
-function toDocument(services: readonly ServiceRemoval[], dryRun: boolean): ContainersRmResult | ContainersRmSeveral {
-  const [first] = services;
-  if (first && services.length === 1) return { ...first, dryRun };
-  return { services, changed: services.some(({ changed }) => changed), dryRun };
 }
 
 const suggestDocker = (service: string): Suggestion =>
@@ -181,16 +180,13 @@ const suggestDocker = (service: string): Suggestion =>
 function leaseUnavailableError(
   error: ZkdError,
   services: readonly string[],
-  cluster: string | undefined,
-  { root, volumes }: RemovalFlags,
+  { cluster, isDryRun }: { readonly cluster: string | undefined; readonly isDryRun: boolean },
 ): ZkdError {
-  const flags = [...(root === DEFAULT_ROOT ? [] : ['--root', root]), '--force', ...(volumes ? ['--volumes'] : [])];
+  const flags = isDryRun ? ['--services', '--dry-run'] : ['--services'];
   const alternatives =
     cluster === undefined
       ? services.map(suggestDocker)
-      : [
-          advice`If you no longer need the ensemble or its data: ${cmd`zkd cluster down ${cluster} --volumes --force`} && ${cmd`zkd containers rm ${services} --cluster ${cluster} ${flags}`}`,
-        ];
+      : [advice`To remove the ensemble with all of its services: ${cmd`zkd cluster down ${cluster} ${flags}`}`];
   const outcome = `Nothing was removed, because zkd cannot check whether ${nameServices(services)} ${pluralize(services.length, 'is', 'are')} being updated`;
   return error.with({
     message: `${error.message}\n${outcome}`,

@@ -44,7 +44,7 @@ Settings that you omit keep their values, and a new command follows "--". The on
     },
   ];
   static override args = {
-    service: stringArg({ description: 'Name of the service.', required: true, ignoreStdin: true }),
+    service: stringArg({ description: 'Service, or one of its containers.', required: true, ignoreStdin: true }),
   };
   static override flags = {
     image: string({ helpValue: 'REFERENCE', summary: 'New image. [default: unchanged]' }),

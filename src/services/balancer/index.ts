@@ -5,7 +5,8 @@ export { listBalancers, type BalancerSummary } from './describe.js';
 export { parseCustomLines } from './model/custom-lines.js';
 export { reconcileBalancers, type ReconcileLog } from './reconcile.js';
 export { DEFAULT_IMAGE, parseContainerName } from './model/names.js';
-export { findBalancers, type Balancer } from './observe.js';
+export { asBalancer, findBalancers, findEnsembleBalancers, type Balancer } from './observe.js';
+export { waitForHaproxy } from './wait-for-haproxy.js';
 export { planRemoval } from './remove.js';
 export {
   MAX_SLOTS,

@@ -1,10 +1,17 @@
 /** Finds the balancers of an engine by their labels, and reads their files. Makes no decisions. */
+import { hasOwnLabel } from '../../cluster/index.js';
 import type { ContainerSummary, Engine } from '../../engine/index.js';
 import type { ZkdError } from '../../errors.js';
 import { newerFormatError } from '../../runtime/stored-format.js';
 import type { Certificate, CertificateSummary } from './model/certificate.js';
 import { CONFIGURATION_FILE, FOLDER, LABEL, MEMORY_FILE, ROLE, SCHEMA, successorName } from './model/names.js';
-import { readCreationSettings, readLiveSettings, type CreationSettings, type LiveSettings } from './model/settings.js';
+import {
+  identityOf,
+  readCreationSettings,
+  readLiveSettings,
+  type CreationSettings,
+  type LiveSettings,
+} from './model/settings.js';
 import { compare } from '../../runtime/compare.js';
 
 export interface Balancer {
@@ -21,6 +28,14 @@ export async function findBalancers(
   const containers = await engine.listContainers({ [LABEL.role]: ROLE });
   for (const error of containers.map(newerBalancerError)) if (error) onNewer(error);
   return containers.flatMap((container) => asBalancer(container) ?? []).sort((a, b) => compare(a.name, b.name));
+}
+
+/** Finds the balancers that zkd has created for the managed ensemble with this name, which need not exist any more. */
+export async function findEnsembleBalancers(engine: Engine, cluster: string): Promise<Balancer[]> {
+  const all = await findBalancers(engine);
+  const labelled = all.filter(({ creation }) => identityOf(creation.registry).cluster === cluster);
+  const isOwn = await Promise.all(labelled.map(({ container }) => hasOwnLabel(engine, container, LABEL.balancer)));
+  return labelled.filter((_, index) => isOwn[index]);
 }
 
 /** Finds the container that is about to replace a balancer, or that an interrupted replacement has left behind. */

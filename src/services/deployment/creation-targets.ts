@@ -2,15 +2,15 @@
 import { APP_LABEL } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { CONNECT_VARIABLE, parseIdentity, type RegistryIdentity } from '../registry/index.js';
-import { inspectContainers } from './scope.js';
+import { inspectNamed } from './scope.js';
 
 interface CreationTarget extends Pick<RegistryIdentity, 'cluster' | 'connect'> {
   readonly remote: string | undefined;
 }
 
 /** Returns one target for each container. It has a `cluster` only if the ensemble was selected by its name. */
-export async function listCreationTargets(services: readonly string[], engine: Engine): Promise<CreationTarget[]> {
-  const containers = (await Promise.all(services.map((service) => inspectContainers(service, engine)))).flat();
+export async function listCreationTargets(names: readonly string[], engine: Engine): Promise<CreationTarget[]> {
+  const containers = await inspectNamed(names, engine);
   return containers.map(({ labels, env }) => ({
     cluster: labels[APP_LABEL.cluster],
     remote: labels[APP_LABEL.remote],

@@ -1,6 +1,7 @@
 /** Determines the containers that a service has after a rollout or an undo. */
 import { digest } from '../../runtime/digest.js';
 import { isDeepStrictEqual } from 'node:util';
+import { withPassedVolumes } from '../../cluster/index.js';
 import type { ContainerDetails, ContainerSpec, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import {
@@ -16,7 +17,6 @@ import {
 } from '../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { History, Revision } from './history.js';
-import { withPassedVolumes } from './passed-volumes.js';
 import { finalName } from './replace.js';
 
 export interface Update {

@@ -13,7 +13,7 @@ import {
   RUN_LABEL,
   withNeighbours,
 } from '../registry/index.js';
-import { explainSkip, inspectContainers, wasCreatedFor, type ServiceContainers } from './scope.js';
+import { explainSkip, inspectContainers, inspectNamed, wasCreatedFor, type ServiceContainers } from './scope.js';
 import type { Scope } from '../serving/index.js';
 
 const SWARM_SERVICE_LABEL = 'com.docker.swarm.service.name';
@@ -43,7 +43,7 @@ export async function findRemovable(service: string, engine: Engine, selected: S
   };
 }
 
-function rejectNewerFormat({ name, labels }: ContainerSummary): void {
+export function rejectNewerFormat({ name, labels }: ContainerSummary): void {
   const versions = { version: readDigests(labels)['version'], known: 1 };
   const newer = newerFormatError(`Label ${RUN_LABEL} of container "${name}"`, versions, { container: name });
   if (newer) throw newer;
@@ -70,7 +70,7 @@ export async function namesInstance(argument: string, engine: Engine): Promise<b
 
 /** Suggests the ensembles for which the services have containers. They may no longer exist. */
 export async function suggestOwners(services: readonly string[], engine: Engine): Promise<Suggestion[]> {
-  const containers = (await Promise.all(services.map((service) => inspectContainers(service, engine)))).flat();
+  const containers = await inspectNamed(services, engine);
   const names = new Set(containers.flatMap((container) => ownerOf(container).cluster ?? []));
   return Array.from(names, (name) => cmd`--cluster ${name}`);
 }

@@ -1,24 +1,27 @@
-/** `containers rm`: plans the removal of one or more services as a single change. */
+/** `containers rm`: plans the removal of services and single containers as a single change. */
 import { isUp, type ContainerSummary } from '../../engine/index.js';
 import { isInterruption, messageOf, ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { compare } from '../../runtime/compare.js';
 import type { Question } from '../../runtime/consent.js';
 import { capitalize, formatCount, formatList, pluralize } from '../../runtime/text/plural.js';
+import type { SkippedReplica } from '../registry/replicas/index.js';
 import { leaseService } from './lease.js';
 import { explainMissingService, type MissingService } from './missing-service.js';
 import { findRemovable } from './removal-scope.js';
+import { resolveRemovalTargets, type RemovalTarget } from './removal-targets.js';
 import {
   describeServiceRemoval,
   namesOf,
   removeService,
+  type RemovedReplicas,
   type ServiceRemoval,
   type ServiceRemovalContext,
 } from './remove.js';
 
 interface RemovalRequest {
-  /** The names without repetitions, in the order of their removal. */
-  readonly services: readonly string[];
+  /** The names of services and containers, in the order of their removal. */
+  readonly names: readonly string[];
   /** Whether to remove running containers without a prompt, including those that appear after the planning. */
   readonly force: boolean;
 }
@@ -26,11 +29,12 @@ interface RemovalRequest {
 interface RemovalPlan extends ChangePlan<ServiceRemoval[]> {
   /** The services without a container for this ensemble and root. The plan leaves them unchanged. */
   readonly missing: readonly MissingService[];
+  /** The named containers that `containers run` has not created for this ensemble and root. */
+  readonly skipped: readonly SkippedReplica[];
+  readonly hasWork: boolean;
 }
 
-interface PlannedService {
-  readonly service: string;
-  readonly containers: readonly ContainerSummary[];
+interface PlannedService extends RemovalTarget, RemovedReplicas {
   /** While the plan is applied, its clients are bound to the lease of the service. */
   readonly context: ServiceRemovalContext;
 }
@@ -42,31 +46,41 @@ export const nameServices = (services: readonly string[]): string =>
   `${pluralize(services.length, 'service')} ${formatList(services.map((service) => `"${service}"`))}`;
 
 export async function planRemoval(
-  { services, force }: RemovalRequest,
+  { names, force }: RemovalRequest,
   context: ServiceRemovalContext,
 ): Promise<RemovalPlan> {
   const { engine, observer, removesVolumes } = context;
+  const { targets, skipped } = await resolveRemovalTargets(names, engine, context);
+  const warnOfSkip = (reason: string): void => observer.warn(`${reason}, so it is not removed`);
+  for (const { cause } of skipped) warnOfSkip(cause);
   const planned: PlannedService[] = [];
   const missing: MissingService[] = [];
-  for (const service of services) {
-    const { own, skipped } = await findRemovable(service, engine, context);
-    for (const reason of skipped) observer.warn(`${reason}, so it is not removed`);
-    if (own.length === 0) missing.push(await explainMissingService(service, engine, context));
-    planned.push({ service, containers: own, context });
+  for (const target of targets) {
+    const { service, only } = target;
+    const found = await findRemovable(service, engine, context);
+    if (!only) for (const reason of found.skipped) warnOfSkip(reason);
+    if (found.own.length === 0) missing.push(await explainMissingService(service, engine, context));
+    planned.push({ ...target, ...divide(found.own, target), context });
   }
   const running = planned.filter(({ containers }) => containers.some(isUp));
   return {
     missing,
+    skipped,
+    hasWork: planned.some(hasContainers),
     steps: planned.flatMap(({ containers }) => containers.map((container) => describeStep(container, removesVolumes))),
     questions: running.length > 0 && !force ? [runningQuestion(running, removesVolumes)] : [],
-    preview: () =>
-      Promise.all(planned.map(({ service, containers }) => describeServiceRemoval(service, containers, context))),
+    preview: () => Promise.all(planned.map((entry) => describeServiceRemoval(entry, context))),
     async apply() {
       const leased = await leaseAll(planned);
       const current = await Promise.all(leased.map((entry) => refresh(entry, force)));
       return removeInOrder(current);
     },
   };
+}
+
+function divide(own: readonly ContainerSummary[], { only }: RemovalTarget): Omit<RemovedReplicas, 'service'> {
+  const containers = own.filter(({ name }) => only?.includes(name) ?? true);
+  return { containers, remaining: own.filter((container) => !containers.includes(container)) };
 }
 
 function describeStep(container: ContainerSummary, removesVolumes: boolean): string {
@@ -107,9 +121,10 @@ async function leaseAll(planned: readonly PlannedService[]): Promise<PlannedServ
 async function refresh(planned: PlannedService, force: boolean): Promise<PlannedService> {
   if (!hasContainers(planned)) return planned;
   const { service, containers, context } = planned;
-  const { own: current } = await findRemovable(service, context.engine, context);
-  if (!force) rejectUnplanned(service, containers, current);
-  return { ...planned, containers: current };
+  const { own } = await findRemovable(service, context.engine, context);
+  const current = divide(own, planned);
+  if (!force) rejectUnplanned(service, containers, current.containers);
+  return { ...planned, ...current };
 }
 
 /** Throws `conflict` if a container was created or started after the planning, because no answer covers it. */
@@ -132,8 +147,8 @@ function rejectUnplanned(
 /** Removes one service after another, and stops at the first failure. */
 async function removeInOrder(planned: readonly PlannedService[]): Promise<ServiceRemoval[]> {
   const results: ServiceRemoval[] = [];
-  for (const [index, { service, containers, context }] of planned.entries()) {
-    const result = await removeService(service, containers, context).catch((error: unknown) => {
+  for (const [index, entry] of planned.entries()) {
+    const result = await removeService(entry, entry.context).catch((error: unknown) => {
       const removed = results.filter(({ changed }) => changed);
       const remaining = planned.slice(index).filter(hasContainers);
       throw removed.length === 0 ? error : incompleteRemovalError(error, removed, remaining);

@@ -1,4 +1,5 @@
 /** Stops and removes the containers of one service. */
+import { checkVolumes, predictVolumes, removePassedVolumes, type VolumeOutcome } from '../../cluster/index.js';
 import { isUp, shutDownContainer, type ContainerSummary } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -8,8 +9,8 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { findBalancers, selectFollowers } from '../balancer/index.js';
 import { moveDeliveryRecords } from '../configuration/index.js';
 import { findRegistryId, runUnderLease, type FailedContainer } from '../registry/index.js';
+import { stopAfterDrain } from '../serving/index.js';
 import type { DeploymentContext } from './context.js';
-import { checkVolumes, predictVolumes, removePassedVolumes, type VolumeOutcome } from './removed-volumes.js';
 
 export interface ServiceRemovalContext extends Omit<DeploymentContext, 'session'> {
   /** Undefined if the ensemble no longer exists. */
@@ -26,23 +27,28 @@ export interface ServiceRemoval extends VolumeOutcome {
   readonly keptBalancers: readonly string[];
 }
 
+export interface RemovedReplicas {
+  readonly service: string;
+  readonly containers: readonly ContainerSummary[];
+  /** The containers of the service that are not removed, because the user has named others. */
+  readonly remaining: readonly ContainerSummary[];
+}
+
 export const namesOf = (containers: readonly ContainerSummary[]): string[] => containers.map(({ name }) => name);
 
 /** Removes these containers of the service. If the context has a session, it must be bound to the service's lease. */
 export async function removeService(
-  service: string,
-  containers: readonly ContainerSummary[],
+  replicas: RemovedReplicas,
   context: ServiceRemovalContext,
 ): Promise<ServiceRemoval> {
-  const result = await describeServiceRemoval(service, containers, context);
-  await runUnderLease(context.engine, () => removeAll(service, containers, context));
-  return { ...result, ...(await checkVolumes(containers, context)) };
+  const result = await describeServiceRemoval(replicas, context);
+  await runUnderLease(context.engine, () => removeAll(replicas, context));
+  return { ...result, ...(await checkVolumes(replicas.containers, context)) };
 }
 
 /** Returns the result of removing these containers, with what remains of the service. */
 export async function describeServiceRemoval(
-  service: string,
-  containers: readonly ContainerSummary[],
+  { service, containers, remaining }: RemovedReplicas,
   context: ServiceRemovalContext,
 ): Promise<ServiceRemoval> {
   const { engine, session, root } = context;
@@ -56,22 +62,25 @@ export async function describeServiceRemoval(
     changed: containers.length > 0,
     containers: namesOf(containers),
     ...(await predictVolumes(containers, context)),
-    keptBalancers,
+    // The remaining containers still need their balancer.
+    keptBalancers: remaining.length > 0 ? [] : keptBalancers,
   };
 }
 
 /** Removes the containers concurrently. Rejects with the cause if all fail, and with `partial` if only some do. */
 async function removeAll(
-  service: string,
-  containers: readonly ContainerSummary[],
+  { service, containers, remaining }: RemovedReplicas,
   context: ServiceRemovalContext,
 ): Promise<void> {
   const errors = new Map<ContainerSummary, unknown>();
   context.signal.throwIfAborted();
+  const staysInService = remaining.some(isUp);
   const removals = containers.map((container) =>
-    step(context, `remove container ${container.name}`, () => removeOne(container, context)).catch((error: unknown) => {
-      errors.set(container, error);
-    }),
+    step(context, `remove container ${container.name}`, () => removeOne(container, staysInService, context)).catch(
+      (error: unknown) => {
+        errors.set(container, error);
+      },
+    ),
   );
   await Promise.all(removals);
   if (errors.size === 0) return;
@@ -95,14 +104,21 @@ async function removeAll(
   });
 }
 
+/** If other replicas keep running, the container is drained first, so that no request fails. */
 async function removeOne(
   container: ContainerSummary,
-  { engine, session, signal, removesVolumes }: ServiceRemovalContext,
+  staysInService: boolean,
+  context: ServiceRemovalContext,
 ): Promise<void> {
+  const { engine, session, signal, removesVolumes } = context;
+  const stop = (): Promise<void> =>
+    session && staysInService
+      ? stopAfterDrain(container, undefined, { ...context, session })
+      : unlessAborted(shutDownContainer(engine, container), signal);
   const ignoreMissing = ignoreError('The container is gone', {
     only: (error) => hasReason(error, 'no-such-container'),
   });
-  if (isUp(container)) await unlessAborted(shutDownContainer(engine, container), signal).catch(ignoreMissing);
+  if (isUp(container)) await stop().catch(ignoreMissing);
   // The records go first, because a repeated command finds them only through the container.
   if (session) await moveDeliveryRecords(session, await engine.identify(), container.name, null);
   await engine.removeContainer(container.id, { anonymousVolumes: removesVolumes }).catch(ignoreMissing);

@@ -1,4 +1,5 @@
 /** Plans the replacements of one rollout, and checks that its new containers keep working. */
+import { withPassedVolumes } from '../../cluster/index.js';
 import {
   isUp,
   uptimeMsOf,
@@ -22,7 +23,6 @@ import type { DeploymentContext } from './context.js';
 import { AnonymousVolumes, describePassedVolumes, type VolumeOptions } from './anonymous-volumes.js';
 import { describeLostAddresses } from './carry-over.js';
 import { findExclusiveSources, findSharedResource, sharedResourceError } from './order.js';
-import { withPassedVolumes } from './passed-volumes.js';
 import { isReplacement, replaceContainer, revertReplacement, type Order } from './replace.js';
 import { drainAndStop, stopWithTimeout } from './drain-and-stop.js';
 import type { Revision } from './history.js';

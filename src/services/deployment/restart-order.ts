@@ -1,8 +1,9 @@
 /** Decides which containers `containers restart` restarts, and in which order. Pure. */
-import type { ContainerDetails, ContainerSummary } from '../../engine/index.js';
+import { isUp, type ContainerDetails, type ContainerSummary } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
 import { isDrained, restartedContainerOf, type Marks } from '../registry/index.js';
 import type { SkippedReplica } from '../registry/replicas/index.js';
-import { BEING_REPLACED, classifyReplica, isBeingReplaced } from '../serving/index.js';
+import { adviseOnRollout, BEING_REPLACED, classifyReplica, isBeingReplaced } from '../serving/index.js';
 import { finalName } from './replace.js';
 
 /** What the engine and the registry say about all containers. */
@@ -25,7 +26,20 @@ export function belongsToRollout(container: ContainerDetails, { containers, mark
   if (isBeingReplaced(marks, container.id)) return true;
   const isCounterpart = (other: ContainerSummary): boolean =>
     other.id !== container.id && finalName(other) === finalName(container);
-  return container.state === 'exited' && containers.some(isCounterpart);
+  return !isUp(container) && containers.some(isCounterpart);
+}
+
+/** `outcome` says what was not done. */
+export const unfinishedRolloutError = (outcome: string, service: string): ZkdError =>
+  new ZkdError('refused', `${outcome}, because a rollout of "${service}" has not finished`, {
+    suggestions: [adviseOnRollout(service)],
+    details: { reason: 'unfinished-rollout', service },
+  });
+
+/** Returns the ids of the containers that stay drained. The drains of other restarts end before a command starts. */
+export function listLastingDrains(containers: readonly ContainerDetails[], marks: Marks): string[] {
+  const lasting = new Set([...marks].filter((mark) => restartedContainerOf(mark) === undefined));
+  return containers.map(({ id }) => id).filter((id) => isDrained(lasting, id));
 }
 
 /** Returns why a container is left as it is. One that has crashed is started. */
@@ -46,11 +60,10 @@ export function findSkipCause(container: ContainerDetails, facts: RestartFacts):
 
 /** Puts the containers that serve requests last, so that they are touched only after the others have worked. */
 export function orderRestarts(replicas: readonly ContainerDetails[], facts: RestartFacts): RestartOrder {
-  // The drains of other restarts end before this one starts.
-  const lasting = new Set([...facts.marks].filter((mark) => restartedContainerOf(mark) === undefined));
+  const drainedIds = new Set(listLastingDrains(replicas, facts.marks));
   const rankOf = (container: ContainerDetails): number => {
     if (container.state !== 'running') return 0;
-    return classifyReplica(container).kind !== 'ready' || isDrained(lasting, container.id) ? 1 : 2;
+    return classifyReplica(container).kind !== 'ready' || drainedIds.has(container.id) ? 1 : 2;
   };
   const selected = replicas.filter((container) => findSkipCause(container, facts) === undefined);
   const skipped = replicas.flatMap((container) => {
@@ -60,6 +73,6 @@ export function orderRestarts(replicas: readonly ContainerDetails[], facts: Rest
   return {
     containers: selected.toSorted((a, b) => rankOf(a) - rankOf(b)),
     skipped,
-    drainedIds: new Set(selected.map(({ id }) => id).filter((id) => isDrained(lasting, id))),
+    drainedIds,
   };
 }

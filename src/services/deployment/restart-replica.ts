@@ -48,10 +48,19 @@ export async function restartReplica(
 
 async function restartUntilHealthy(container: ContainerDetails, context: RestartContext): Promise<ContainerDetails> {
   const { engine, stopTimeoutMs } = context;
-  const { id, name } = container;
-  await engine.restartContainer(id, stopTimeoutMs === undefined ? undefined : { timeoutMs: stopTimeoutMs });
+  await engine.restartContainer(container.id, stopTimeoutMs === undefined ? undefined : { timeoutMs: stopTimeoutMs });
+  return awaitHealthy({ container, wasRestarted: true }, context);
+}
+
+/** Waits until the container is healthy, and returns its state. The error has the end of its log. */
+export async function awaitHealthy(
+  started: { readonly container: ContainerDetails; readonly wasRestarted: boolean },
+  context: DeploymentContext,
+): Promise<ContainerDetails> {
+  const { engine } = context;
+  const { id, name } = started.container;
   try {
-    return await waitUntilHealthy(engine, { container, wasRestarted: true }, context);
+    return await waitUntilHealthy(engine, started, context);
   } catch (error) {
     if (!(error instanceof ZkdError) || !hasReason(error, 'unwell')) throw error;
     const { code, message: cause } = error;

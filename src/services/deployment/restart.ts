@@ -4,27 +4,20 @@ import { ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { formatList } from '../../runtime/text/plural.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { inspectAll } from '../../servers/access/index.js';
-import { labelledService, OWNER_LABEL, readMarks, runUnderLease, viewEngine } from '../registry/index.js';
-import { findReplicas, noReplicasError, type SkippedReplica } from '../registry/replicas/index.js';
-import {
-  adviseOnRollout,
-  findInstance,
-  isAgentRunning,
-  releaseAbandonedDrains,
-  UpdatedReplicas,
-} from '../serving/index.js';
+import type { SkippedReplica } from '../registry/replicas/index.js';
+import { isAgentRunning, UpdatedReplicas } from '../serving/index.js';
 import type { DeploymentContext } from './context.js';
-import { leaseService } from './lease.js';
 import {
   belongsToRollout,
   findSkipCause,
   orderRestarts,
+  unfinishedRolloutError,
   verbOf,
   type RestartFacts,
   type RestartOrder,
 } from './restart-order.js';
 import { restartReplica, type RestartContext, type RestartedContainer } from './restart-replica.js';
+import { describeSkip, selectReplicas, withLeases, type Selection } from './select-replicas.js';
 import { setbackError } from './setback-error.js';
 
 export interface RestartResult {
@@ -41,7 +34,8 @@ interface RestartSchedule extends RestartOrder {
 
 /** Plans the restart of a service or of one container. Rejects if there is nothing that zkd would restart. */
 export async function planRestart(name: string, context: RestartContext): Promise<ChangePlan<RestartResult>> {
-  const planned = await buildSchedule(name, context);
+  const selection = await selectReplicas(name, context);
+  const planned = buildSchedule(selection, context);
   const needsAgent = await isAgentRunning(context);
   if (!needsAgent) context.observer.warn('No agent is running, so no container is registered after its restart');
   const { service, containers, skipped, drainedIds } = planned;
@@ -53,73 +47,33 @@ export async function planRestart(name: string, context: RestartContext): Promis
   return {
     steps: containers.map((container) => `${verbOf(container)} ${container.name}`),
     preview: () => ({ service, containers: containers.map(toPreview), skipped }),
-    async apply() {
-      // A restart excludes deliveries too, because they may take another replica out of service.
-      const leased = { ...context, ...(await leaseService(service, 'rollout', context)) };
-      return runUnderLease(leased.engine, async () => {
-        await releaseAbandonedDrains([service], leased);
-        // Plan again, because the previous holder of the lease may have replaced the containers.
-        return runSchedule(await buildSchedule(name, leased), needsAgent, leased);
-      });
-    },
+    // Plan again, because the previous holder of the lease may have replaced the containers.
+    apply: () =>
+      withLeases([selection], context, ([current = selection], leased) =>
+        runSchedule(buildSchedule(current, leased), needsAgent, { ...context, ...leased }),
+      ),
   };
 }
 
-async function buildSchedule(name: string, context: DeploymentContext): Promise<RestartSchedule> {
-  const { engine, session, root, observer } = context;
-  const [view] = await Promise.all([viewEngine(engine), session.sync('/')]);
-  const replicas = await findReplicas(session, { root, name }, { engine, view, identity: context });
-  const [inspected, marks] = await Promise.all([
-    inspectAll(engine, replicas.containers),
-    readMarks(session, view.engine.id),
-  ]);
-  const facts = { containers: view.containers, marks };
-  const order = orderRestarts(inspected, facts);
-  const skipped = [...order.skipped, ...replicas.skipped];
-  for (const skip of skipped) observer.warn(describeSkip(skip));
-  const [first] = inspected;
-  if (!first) throw noReplicasError(replicas, view);
-  const service = replicas.service ?? (await findServiceOf(first, context));
-  if (order.containers.length > 0) return { ...order, service, skipped, facts };
-  const isInRollout = inspected.some((container) => belongsToRollout(container, facts));
-  throw isInRollout ? unfinishedRolloutError(name, service) : nothingRunsError(name, inspected);
+function buildSchedule(selection: Selection, { observer }: DeploymentContext): RestartSchedule {
+  const { name, service, containers, facts } = selection;
+  const order = orderRestarts(containers, facts);
+  for (const skip of order.skipped) observer.warn(describeSkip(skip));
+  if (order.containers.length > 0)
+    return { ...order, service, skipped: [...order.skipped, ...selection.skipped], facts };
+  const isInRollout = containers.some((container) => belongsToRollout(container, facts));
+  throw isInRollout
+    ? unfinishedRolloutError(`"${name}" was not restarted`, service)
+    : nothingRunsError(name, containers);
 }
-
-const describeSkip = ({ container, cause }: SkippedReplica): string => `Skipped ${container}: ${cause}`;
-
-/** Rejects for a container that is no instance of this registry, such as a member of the ensemble. */
-async function findServiceOf({ id, name, labels }: ContainerDetails, context: DeploymentContext): Promise<string> {
-  const { services, registrations } = await findInstance(id, context);
-  const root = labels[OWNER_LABEL.root] ?? context.root;
-  if (root !== context.root && registrations.length === 0) {
-    throw new ZkdError('not-found', `Container "${name}" belongs to the registry in ${root}`, {
-      details: { container: name },
-      suggestions: [advice`Run the same command with ${cmd`--root ${root}`}`],
-    });
-  }
-  return labelledService(labels) ?? (services.toSorted()[0] as string);
-}
-
-const unfinishedRolloutError = (name: string, service: string): ZkdError =>
-  new ZkdError('refused', `"${name}" was not restarted, because a rollout of "${service}" has not finished`, {
-    suggestions: [adviseOnRollout(service)],
-    details: { reason: 'unfinished-rollout', service },
-  });
 
 function nothingRunsError(name: string, containers: readonly ContainerDetails[]): ZkdError {
-  const namesIn = (...states: string[]): string[] =>
-    containers.filter(({ state }) => states.includes(state)).map((container) => container.name);
-  const stopped = namesIn('exited', 'created');
-  const paused = namesIn('paused');
   return new ZkdError(
     'conflict',
     `Nothing was restarted, because no container of "${name}" is running or has crashed`,
     {
       details: { containers: containers.map((container) => container.name) },
-      suggestions: [
-        ...(stopped.length > 0 ? [cmd`docker start ${stopped}`] : []),
-        ...(paused.length > 0 ? [cmd`docker unpause ${paused}`] : []),
-      ],
+      suggestions: [cmd`zkd containers start ${name}`],
     },
   );
 }

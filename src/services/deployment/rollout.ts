@@ -20,6 +20,7 @@ import { leaseService } from './lease.js';
 import { describeLeftContainers } from './left-state.js';
 import type { ScheduleRequest } from './planner.js';
 import type { Step } from './replacements.js';
+import { resolveContainerName } from './rollout-target.js';
 import { buildSchedule, type LastRollout, type Schedule } from './schedule.js';
 import { findServiceContainers } from './scope.js';
 
@@ -42,9 +43,10 @@ export interface RolloutResult {
  * replaced.
  */
 export async function planRollout(
-  request: RolloutRequest,
+  named: RolloutRequest,
   context: DeploymentContext,
 ): Promise<ChangePlan<RolloutResult>> {
+  const request = await resolveContainerName(named, context);
   const { service, image, pull } = request;
   const { engine, observer, signal } = context;
   const { skipped } = await findServiceContainers(service, context);

@@ -1,10 +1,11 @@
 /** Decides which containers belong to the ensemble and root that a command has selected. */
-import { selectWithOwnLabel } from '../../cluster/index.js';
+import { hasOwnLabel, selectWithOwnLabel } from '../../cluster/index.js';
 import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import {
   CONNECT_VARIABLE,
   DEFAULT_ROOT,
+  isJob,
   listRegistrations,
   OWNER_LABEL,
   ownerOf,
@@ -14,6 +15,7 @@ import {
   viewEngine,
   withNeighbours,
 } from '../registry/index.js';
+import { MIN_ID_LENGTH } from '../registry/replicas/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { findOtherOwner, type Scope, type ScopeContext } from '../serving/index.js';
 
@@ -33,6 +35,30 @@ export async function inspectContainers(service: string, engine: Engine): Promis
   const created = await selectWithOwnLabel(engine, listed, RUN_LABEL);
   const inspected = await Promise.all(created.map(({ id }) => engine.findContainer(id)));
   return inspected.filter((container) => container !== undefined);
+}
+
+/** Finds a container by its name or id. The engine would also accept a short word that happens to start an id. */
+export async function findContainerByName(name: string, engine: Engine): Promise<ContainerDetails | undefined> {
+  const container = /^\w[\w.-]*$/.test(name) ? await engine.findContainer(name) : undefined;
+  return container?.name === name || name.length >= MIN_ID_LENGTH ? container : undefined;
+}
+
+/** Works like {@link findContainerByName}, for a replica that `containers run` has created in any scope. */
+export async function findCreatedContainer(name: string, engine: Engine): Promise<ContainerDetails | undefined> {
+  const container = await findContainerByName(name, engine);
+  if (!container || isJob(container)) return undefined;
+  return (await hasOwnLabel(engine, container, RUN_LABEL)) ? container : undefined;
+}
+
+/** Returns the replicas in any scope that these names of services or containers mean. */
+export async function inspectNamed(names: readonly string[], engine: Engine): Promise<ContainerDetails[]> {
+  const inspect = async (name: string): Promise<ContainerDetails[]> => {
+    const ofService = await inspectContainers(name, engine);
+    if (ofService.length > 0) return ofService;
+    const container = await findCreatedContainer(name, engine);
+    return container ? [container] : [];
+  };
+  return (await Promise.all(names.map(inspect))).flat();
 }
 
 /** Lists the containers of the service that may be in the scope. It does not use ZooKeeper. */

@@ -1,10 +1,9 @@
 /** Finds the anonymous volumes to which a container has written. Files from its image or from zkd do not count. */
-import { CONTAINER_USER_FOLDER } from '../../cluster/index.js';
+import { CONTAINER_USER_FOLDER, listPassedVolumes } from '../../cluster/index.js';
 import { isAnonymousVolume, type ContainerDetails, type Engine, type FolderEntry } from '../../engine/index.js';
 import { MIB } from '../../runtime/bytes.js';
 import { listPathsOfDeliveries } from '../configuration/index.js';
 import type { DeploymentContext } from './context.js';
-import { listPassedVolumes } from './passed-volumes.js';
 
 const MAX_PREVIEW_BYTES = 64 * MIB;
 

@@ -53,6 +53,7 @@ export {
   OWNER_LABEL,
   ownershipOf,
   parseIdentity,
+  readServersLabel,
   RUN_LABEL,
   type RegistryIdentity,
 } from './records/ownership.js';
@@ -96,7 +97,7 @@ export {
   type SettingChanges,
 } from './run/app-settings.js';
 export { describeReservedChanges } from './run/reserved-settings.js';
-export { createJobName, findAbandonedJobs, jobContainer, type Job, type JobLock } from './run/job-container.js';
+export { createJobName, findAbandonedJobs, isJob, jobContainer, type Job, type JobLock } from './run/job-container.js';
 export {
   checkNetwork,
   imageRequest,

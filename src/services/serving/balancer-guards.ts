@@ -112,7 +112,7 @@ export async function rejectLastServer(id: string, context: ServingContext): Pro
   throw new ZkdError('refused', message, {
     suggestions: [
       advice`Find the drained or failing replicas: ${cmd`zkd containers ls`}`,
-      advice`To accept the outage, stop the container and run the command again: ${cmd`docker stop ${name}`}`,
+      advice`To accept the outage, stop the container and run the command again: ${cmd`zkd containers stop ${name}`}`,
     ],
     details: { container: name, balancer },
   });

@@ -19,6 +19,7 @@ export { planDrain, planUndrain, type DrainResult } from './drain.js';
 export { findInstance, POLL_INTERVAL_MS, type Instance, type ServingContext } from './instance.js';
 export { adviseOnRollout, BEING_REPLACED, isBeingReplaced } from './last-replica.js';
 export { findOtherOwner, type Scope, type ScopeContext } from './owner.js';
+export { stopAfterDrain } from './stop-after-drain.js';
 export { takeTurn, type Turn } from './take-turn.js';
 export { UpdatedReplicas, type Setback } from './updated-replicas.js';
 export { awaitComeback, waitUntilHealthy } from './wait-until-healthy.js';

@@ -45,6 +45,7 @@ describe('cluster down', () => {
       members: REMOVED,
       volumes: [1, 2, 3].flatMap((id) => ['conf', 'data', 'datalog'].map((kind) => `zkd-zk-${id}-${kind}`)),
       kept: [],
+      disconnected: [],
       dryRun: false,
       tookMs: expect.any(Number) as number,
     });

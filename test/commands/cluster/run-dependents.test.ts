@@ -45,6 +45,12 @@ async function endRun(name: string, engine: Engine = world.engine): Promise<stri
   return warnings;
 }
 
+/** Ends the run as release 0.11.0 did, which only stopped the container. */
+async function leaveBehind(container: string, ensemble: string): Promise<void> {
+  await world.engine.stopContainer(container);
+  await succeed(`cluster:down ${ensemble} --volumes`);
+}
+
 const RUN = 'containers:run --service web --port 80';
 
 describe.each([
@@ -65,9 +71,14 @@ describe.each([
     expect(await find(name)).toEqual(before);
   }
 
-  it('is stopped and kept, until the next run replaces it', async () => {
+  it.each(['running', 'stopped'])('is removed with it if it is %s', async (state) => {
+    if (state === 'stopped') await world.engine.stopContainer(id);
     await endRun('first');
-    expect(await find(name)).toMatchObject({ id, state: 'exited' });
+    expect(await find(id)).toBeUndefined();
+  });
+
+  it('is replaced by the next run if an earlier release has left it behind', async () => {
+    await leaveBehind(name, 'first');
     await succeed(create);
     expect(await find(id)).toBeUndefined();
     expect(await find(name)).toMatchObject({ state: 'running', networks: [{ name: 'zkd-second' }] });
@@ -86,21 +97,21 @@ describe.each([
   });
 
   it('is not removed by a dry run, or if the new image is missing', async () => {
-    await endRun('first');
+    await leaveBehind(name, 'first');
     const { document } = await zkd(`${create} --dry-run`);
     expect(document['plan']).toEqual([expect.stringContaining(`remove container ${name}`), `create container ${name}`]);
     expect(await zkd(createWithoutImage)).toMatchObject({ exitCode: 5 });
     expect(await find(name)).toMatchObject({ id });
   });
 
-  it('is not stopped with another ensemble, even on the network of that ensemble', async () => {
+  it('is not removed with another ensemble, even on the network of that ensemble', async () => {
     await world.engine.connectNetwork('zkd-second', id);
     await world.engine.disconnectNetwork('zkd-first', id);
     await endRun('second');
     expect(await find(name)).toMatchObject({ state: 'running' });
   });
 
-  it('is neither stopped nor replaced if it has another network', async () => {
+  it('is neither removed nor replaced if it has another network', async () => {
     await world.engine.createNetwork({ name: 'app' });
     await world.engine.connectNetwork('app', id);
     await endRun('first');
@@ -115,25 +126,25 @@ describe.each([
     await expectConflict();
   });
 
-  it('is started and stopped again by a run with the same name', async () => {
-    await endRun('first');
+  it('is started and removed by a run with the same name if it was left behind', async () => {
+    await leaveBehind(name, 'first');
     await startRun('first');
     await succeed(`${create} --cluster first`);
     expect(await find(name)).toMatchObject({ id, state: 'running' });
     await endRun('first');
-    expect(await find(name)).toMatchObject({ id, state: 'exited' });
+    expect(await find(name)).toBeUndefined();
   });
 
   it('does not keep the ensemble from being removed if it cannot be stopped', async () => {
     const engine = interceptEngine(world.engine, ({ method, args }) => {
       if (method === 'stopContainer' && args[0] === id) throw new Error('The device is busy');
     });
-    expect(await endRun('first', engine)).toContainEqual(expect.stringContaining(`"${name}" could not be stopped`));
+    expect(await endRun('first', engine)).toContainEqual(expect.stringContaining(`${name}: The device is busy`));
     expect(await find('zkd-first-1')).toBeUndefined();
   });
 
   it('is replaced by that of a permanent ensemble, which is never replaced itself', async () => {
-    await endRun('first');
+    await leaveBehind(name, 'first');
     await world.up({ name: 'live', explicitSettings });
     await succeed(`${create} --cluster live`);
     await world.engine.stopContainer(name);
@@ -147,26 +158,33 @@ describe('a temporary ensemble', () => {
     await startRun('ci');
   });
 
-  it("does not stop the user's own containers", async () => {
+  it("does not remove the user's own containers", async () => {
     const spec = { name: 'own', image: 'web:1', network: 'zkd-ci', labels: { 'zkd.service': 'web' } };
     await world.engine.startContainer(await world.engine.createContainer(spec));
     await endRun('ci');
     expect(await find('own')).toMatchObject({ state: 'running' });
   });
 
-  it('stops a container that was created with its address, and a balancer that was replaced', async () => {
+  it('removes a container that was created with its address, and a balancer that was replaced', async () => {
     await succeed(`${RUN} --connect zkd-ci-1:2181 --network zkd-ci web:1`);
     await succeed('lb:up web');
     await succeed('lb:up web --publish 8080');
     await endRun('ci');
-    for (const name of ['web-1', 'zkd-lb-web']) expect(await find(name)).toMatchObject({ state: 'exited' });
+    for (const name of ['web-1', 'zkd-lb-web']) expect(await find(name)).toBeUndefined();
+  });
+
+  it('removes the anonymous volumes of its services, and keeps the named ones', async () => {
+    world.engine.addImage('db:1', { volumes: ['/own'] });
+    await succeed(`${RUN} --volume named:/named db:1`);
+    await endRun('ci');
+    expect(await world.engine.listVolumes({})).toMatchObject([{ name: 'named' }]);
   });
 
   it('replaces a container with other settings only if an earlier run with its name has created it', async () => {
     await succeed(`${RUN} web:1`);
     await world.engine.stopContainer('web-1');
     expect(await zkd(`${RUN} web:2`)).toMatchObject({ exitCode: 4 });
-    await endRun('ci');
+    await leaveBehind('web-1', 'ci');
     await startRun('ci');
     await succeed(`${RUN} web:2`);
     expect(await find('web-1')).toMatchObject({ image: 'web:2' });
@@ -181,13 +199,13 @@ describe('a temporary ensemble', () => {
     await world.up({ name: 'live', explicitSettings });
     await succeed(`${RUN} --name copy --cluster ${cluster} copy:1`);
     await world.engine.stopContainer('copy');
-    await endRun('ci');
+    await leaveBehind('web-1', 'ci');
     expect(await zkd(`${RUN} --name copy web:2`)).toMatchObject({ exitCode });
   });
 
   it('replaces nothing if the name of another replica is taken', async () => {
     await succeed(`${RUN} web:1`);
-    await endRun('ci');
+    await leaveBehind('web-1', 'ci');
     await startRun('next');
     await world.engine.createContainer({ name: 'web-2', image: 'web:1' });
     expect(await zkd(`${RUN} --replicas 2 web:1`)).toMatchObject({ exitCode: 4 });

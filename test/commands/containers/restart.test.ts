@@ -246,7 +246,7 @@ describe('containers restart', () => {
     for (const name of ALL) await exit(name, 0);
     const { exitCode, stderr } = await restart();
     expect(exitCode).toBe(4);
-    expect(stderr).toContain('docker start web-1 web-2 web-3');
+    expect(stderr).toContain('zkd containers start web');
   });
 
   it('does not restart a container that has no service, such as a member', async () => {

@@ -71,12 +71,16 @@ describe('containers rm of several services', () => {
     expect(await listRemaining()).toEqual(['db-1']);
   });
 
-  it('prints one entry for each service, and the released document for a single one', async () => {
-    const result = { services: [removalOf('web'), removalOf('api')], changed: true };
+  it('prints one entry for each service, also for a single one', async () => {
+    const result = { services: [removalOf('web'), removalOf('api')], skipped: [], changed: true };
     expect(await succeed('containers:rm web api --dry-run')).toEqual({ ...result, dryRun: true });
     expect(await listRemaining()).toEqual(ALL);
     expect(await succeed('containers:rm web api --force')).toEqual({ ...result, dryRun: false });
-    expect(await succeed('containers:rm db db --force')).toEqual({ ...removalOf('db'), dryRun: false });
+    expect(await succeed('containers:rm db db --force')).toEqual({
+      ...result,
+      services: [removalOf('db')],
+      dryRun: false,
+    });
   });
 
   it('removes nothing if a name is unknown, and reports each such name', async () => {
@@ -94,7 +98,7 @@ describe('containers rm of several services', () => {
   it('skips the unknown names with --missing-ok', async () => {
     const line = 'containers:rm typo web --force --missing-ok';
     const services = [removalOf('typo', []), removalOf('web')];
-    expect(await succeed(line)).toEqual({ services, changed: true, dryRun: false });
+    expect(await succeed(line)).toEqual({ services, skipped: [], changed: true, dryRun: false });
     expect(await succeed(line)).toMatchObject({ changed: false });
   });
 
@@ -186,10 +190,10 @@ describe('containers rm of several services', () => {
     expect(await listRemaining()).toEqual(ALL);
   });
 
-  it('advises the removal of all of them during an outage', async () => {
+  it('advises the removal of the ensemble during an outage', async () => {
     const openError = new ZkdError('zookeeper-unavailable', 'There is no quorum');
     const { stderr } = await zkd('containers:rm web api --force', { openError });
-    expect(stderr).toContain('zkd containers rm web api --cluster zk --force');
+    expect(stderr).toContain('zkd cluster down zk --services');
   });
 
   it('finds their ensemble after it is gone', async () => {
@@ -229,42 +233,80 @@ describe('containers rm with the services of two ensembles', () => {
     expect(await listRemaining()).toHaveLength(4);
   });
 
-  it("does not suggest the selected ensemble's service for a container of the other one", async () => {
+  it('skips a container of the other one', async () => {
     await succeed('containers:run --service web --port 80 --name live --cluster other app:1');
-    const { stderr } = await zkd('containers:rm live --cluster zk');
-    expect(stderr).toContain('live belongs to ensemble "other"');
-    expect(stderr).not.toContain('containers rm web');
+    expect(await zkd('containers:rm live web-1 --force --cluster zk')).toMatchObject({
+      exitCode: 0,
+      stderr: containing('live belongs to ensemble "other", so it is not removed'),
+    });
+    expect(await listRemaining()).toEqual(['api-1', 'blog-1', 'db-1', 'live']);
   });
 });
 
-describe.each([
-  ['--force', 3],
-  ['--force --missing-ok', 0],
-])('containers rm %s with the name of a container', (flags, exitCode) => {
-  it.each([
-    ['web-1', 'is a container of service "web". To remove the whole service: zkd containers rm web'],
-    ['store-cache-1', 'belongs to compose project "store"'],
-    ['zkd-zk-1', 'belongs to ensemble "zk"'],
-  ])('removes nothing, and says whose container %s is', async (name, owner) => {
-    const labels = { 'com.docker.compose.project': 'store' };
-    await world.engine.createContainer({ name: 'store-cache-1', image: 'app:1', labels });
-    const { stderr, ...result } = await zkd(`containers:rm ${name} ${flags}`);
-    expect(result).toMatchObject({ exitCode });
-    expect(stderr.replaceAll(/\s+/g, ' ')).toContain(owner);
-    expect(stderr).not.toMatch(/--missing-ok|Services on this engine.*nothing to remove/);
-    expect(await world.engine.findContainer(name)).toBeDefined();
+describe('containers rm with the names of containers', () => {
+  beforeEach(() => succeed('containers:run --service web --port 80 --replicas 3 app:1').then(() => undefined));
+
+  it('removes only those containers, by name or id, and lists them under their service', async () => {
+    const { id } = world.engine.container('web-3');
+    expect(await zkd('containers:rm web-1')).toMatchObject({ exitCode: 12 });
+    expect(await succeed(`containers:rm web-1 api ${id.slice(0, 12)} --force`)).toMatchObject({
+      services: [removalOf('web', ['web-1', 'web-3']), removalOf('api')],
+    });
+    expect(await listRemaining()).toEqual(['db-1', 'web-2']);
   });
+
+  it('does not take the beginning of an id for a container', async () => {
+    const { id } = world.engine.container('web-3');
+    expect(await zkd(`containers:rm ${id.slice(0, 11)} --force`)).toMatchObject({ exitCode: 3 });
+  });
+
+  it.each(['web web-1', 'web-1 web'])('removes the whole service for "%s"', async (names) => {
+    await succeed(`containers:rm ${names} --force`);
+    expect(await listRemaining()).toEqual(['api-1', 'db-1']);
+  });
+
+  it('skips each container that containers run has not created, and says whose it is', async () => {
+    const labels = { 'com.docker.compose.project': 'store', 'zkd.service': 'web' };
+    await world.engine.createContainer({ name: 'store-web-1', image: 'app:1', labels });
+    expect(await succeed('containers:rm -f store-web-1 zkd-zk-1 web-1 web-2 web-3 api-1 db-1')).toMatchObject({
+      skipped: [
+        { container: 'store-web-1', cause: containing('compose project "store"') },
+        { container: 'zkd-zk-1', cause: containing('member of ensemble "zk"') },
+      ],
+    });
+    expect(await succeed('containers:rm -f store-web-1')).toMatchObject({ services: [], changed: false });
+    expect(await listRemaining()).toEqual(['store-web-1']);
+    expect(world.engine.container('zkd-zk-1').state).toBe('running');
+  });
+
+  it('finds their ensemble after it is gone', async () => {
+    await succeed('cluster:down zk --volumes --force');
+    await succeed('containers:rm web-2 --force');
+    expect(await listRemaining()).toEqual([...ALL, 'web-3']);
+  });
+});
+
+it('containers rm accepts an empty list only with --force or --missing-ok', async () => {
+  for (const flag of ['-f', '--missing-ok'])
+    expect(await succeed(`containers:rm ${flag}`)).toEqual({
+      services: [],
+      skipped: [],
+      changed: false,
+      dryRun: false,
+    });
+  expect(await zkd('containers:rm')).toMatchObject({ exitCode: 2 });
+  expect(await listRemaining()).toEqual(ALL);
 });
 
 it('containers rm prefers a service to a container of the same name', async () => {
   await succeed('containers:run --service web-1 --port 80 app:1');
-  expect(await succeed('containers:rm web-1 --force')).toMatchObject({ containers: ['web-1-1'] });
+  expect(await succeed('containers:rm web-1 --force')).toMatchObject({ services: [{ containers: ['web-1-1'] }] });
   expect(await listRemaining()).toEqual(ALL);
 });
 
-it('containers rm -v only gets a hint, also beside -f', async () => {
-  expect(await zkd('containers:rm web -fv')).toMatchObject({ exitCode: 2, stderr: containing('use --volumes') });
-  expect(await listRemaining()).toEqual(ALL);
+it('containers rm -v removes anonymous volumes, and does not replace -f', async () => {
+  expect(await zkd('containers:rm web -v')).toMatchObject({ exitCode: 12 });
+  expect(await succeed('containers:rm web -fv')).toMatchObject({ services: [{ removedVolumes: [] }] });
 });
 
 it('a value after a switch is not taken for a service', async () => {

@@ -33,6 +33,13 @@ async function succeed(line: string): Promise<unknown> {
   return JSON.parse(stdout);
 }
 
+/** Returns the result for the only service. */
+async function remove(line: string): Promise<unknown> {
+  const { services } = (await succeed(`containers:rm ${line}`)) as { services: unknown[] };
+  expect(services).toHaveLength(1);
+  return services[0];
+}
+
 async function listRemaining(): Promise<string[]> {
   const containers = await world.engine.listContainers({ 'zkd.service': true });
   return containers.map(({ name }) => name).sort();
@@ -72,9 +79,9 @@ describe('containers rm', () => {
     expect(withoutFlag.stdout).toContain(`volume ${volumes.get('/own')}: kept`);
 
     const outcome = { removedVolumes: [volumes.get('/own')], keptVolumes: [volumes.get('/shared'), 'named'] };
-    expect(await succeed('containers:rm db --volumes --dry-run')).toMatchObject(outcome);
+    expect(await remove('db --volumes --dry-run')).toMatchObject(outcome);
     expect(await zkd('containers:rm db --volumes')).toMatchObject({ exitCode: 12 });
-    expect(await succeed('containers:rm db --volumes --force')).toMatchObject(outcome);
+    expect(await remove('db --volumes --force')).toMatchObject(outcome);
     const remaining = (await world.engine.listVolumes({})).map(({ name }) => name);
     expect(remaining).toEqual(expect.arrayContaining(outcome.keptVolumes));
     expect(remaining).not.toContain(volumes.get('/own'));
@@ -90,17 +97,11 @@ describe('containers rm', () => {
     );
   });
 
-  it('is suggested by cluster down only while the ensemble is running', async () => {
-    expect((await zkd('cluster:down zk')).stderr).toContain('zkd containers rm web');
-    await succeed('cluster:stop zk');
-    expect((await zkd('cluster:down zk')).stderr).toContain('Try:   docker stop web-');
-  });
-
   it('needs no --force for a dry run, or for stopped containers', async () => {
     const result = { service: 'web', changed: true, containers: REPLICAS, keptVolumes: ['data'], keptBalancers: [] };
-    expect(await succeed('containers:rm web --dry-run')).toEqual({ ...result, dryRun: true });
+    expect(await remove('web --dry-run')).toEqual(result);
     for (const name of REPLICAS) await world.engine.stopContainer(name);
-    expect(await succeed('containers:rm web')).toEqual({ ...result, dryRun: false });
+    expect(await remove('web')).toEqual(result);
   });
 
   it.each<[string, string, RunOptions, number, string[]]>([
@@ -130,11 +131,11 @@ describe('containers rm', () => {
     for (const line of ['web', 'blog', 'web --name special --root /special']) await succeed(`lb:up ${line}`);
     expect((await zkd('containers:rm web --force')).stderr).toContain('zkd lb rm zkd-lb-web --force');
     expect(await zkd('containers:rm web')).toMatchObject({ exitCode: 3, stderr: containing('--missing-ok') });
-    expect(await succeed('containers:rm web --missing-ok')).toMatchObject({
+    expect(await remove('web --missing-ok')).toMatchObject({
       changed: false,
       keptBalancers: ['zkd-lb-web'],
     });
-    expect(await succeed('containers:rm web --missing-ok --cluster other')).toMatchObject({ keptBalancers: [] });
+    expect(await remove('web --missing-ok --cluster other')).toMatchObject({ keptBalancers: [] });
   });
 
   it('removes the records of delivered files', async () => {
@@ -151,7 +152,7 @@ describe('containers rm', () => {
       if (method === 'removeContainer' && args[0] === id) throw new Error('The device is busy');
     });
     expect(await zkd('containers:rm web --force', {}, engine)).toMatchObject({ exitCode: 9 });
-    expect(await succeed('containers:rm web')).toMatchObject({ containers: ['web-1'] });
+    expect(await remove('web')).toMatchObject({ containers: ['web-1'] });
   });
 });
 
@@ -173,8 +174,8 @@ describe('the scope of containers rm', () => {
       for (const owner of owners) expect(result).toMatchObject({ exitCode, stderr: containing(owner) });
       expect(await listRemaining()).toEqual(['blog-1', 'composed', 'live', 'manual', 'outside', 'special', 'task']);
     }
-    expect(await succeed('containers:rm web --force --root /special')).toMatchObject({ containers: ['special'] });
-    expect(await succeed('containers:rm web --force --connect outside:2181')).toMatchObject({
+    expect(await remove('web --force --root /special')).toMatchObject({ containers: ['special'] });
+    expect(await remove('web --force --connect outside:2181')).toMatchObject({
       containers: ['outside'],
     });
   });
@@ -184,7 +185,7 @@ describe('the scope of containers rm', () => {
     const labels = Object.entries(spec.labels ?? {}).filter(([key]) => !key.startsWith('zkd.run.'));
     await world.engine.createContainer({ ...spec, name: 'old', labels: Object.fromEntries(labels) });
     expect(await zkd('containers:rm web --force --root /other')).toMatchObject({ exitCode: 3 });
-    expect(await succeed('containers:rm web --force')).toMatchObject({ containers: ['old', ...REPLICAS] });
+    expect(await remove('web --force')).toMatchObject({ containers: ['old', ...REPLICAS] });
   });
 
   it('excludes a service with a container of a newer zkd', async () => {
@@ -195,7 +196,6 @@ describe('the scope of containers rm', () => {
 
   it.each([
     ['web/abc', 2, 'zkd containers deregister web/abc'],
-    ['web-1', 3, 'zkd containers rm web'],
     ['', 2, 'empty'],
   ])('excludes "%s", which is no service', async (argument, exitCode, hint) => {
     expect(await zkd(`containers:rm ${argument} --force`)).toMatchObject({ exitCode, stderr: containing(hint) });
@@ -204,7 +204,7 @@ describe('the scope of containers rm', () => {
 
   it('includes a service with a slash in its name', async () => {
     await succeed('containers:run --service team/api --name api --port 80 web:1');
-    expect(await succeed('containers:rm team/api --force')).toMatchObject({ containers: ['api'] });
+    expect(await remove('team/api --force')).toMatchObject({ containers: ['api'] });
     await succeed('containers:rm team/api --missing-ok');
   });
 });
@@ -244,7 +244,7 @@ describe('the lease of containers rm', () => {
     });
     const { stderr } = await zkd('containers:rm web --force --volumes --root /other', { openError });
     expect(stderr).toMatch(/no quorum\s+Nothing was removed, because zkd cannot check whether service "web"/);
-    expect(stderr).toContain('zkd containers rm web --cluster zk --root /other --force --volumes');
+    expect(stderr).toContain('zkd cluster down zk --services');
     await succeed('cluster:down zk --force');
     expect(await zkd('containers:rm web --force --cluster zk', { openError })).toMatchObject({ exitCode: 6 });
     expect(await listRemaining()).toEqual(REPLICAS);
@@ -254,7 +254,7 @@ describe('the lease of containers rm', () => {
     await succeed('cluster:down zk --volumes --force');
     expect(await zkd('containers:rm web --dry-run')).toMatchObject({ exitCode: 0, stdout: containing('web-1') });
     expect(await zkd('containers:rm web --force --cluster typo')).toMatchObject({ exitCode: 3 });
-    expect(await succeed('containers:rm web --force --cluster zk')).toMatchObject({ containers: REPLICAS });
+    expect(await remove('web --force --cluster zk')).toMatchObject({ containers: REPLICAS });
     await succeed('containers:rm web --cluster zk --missing-ok');
   });
 });
@@ -276,7 +276,7 @@ describe('an image that was committed from a container of the service', () => {
     commit(image);
     await succeed('containers:rm web --force');
     await succeed(`containers:run --service web --port 80 --volume data:/data ${image}`);
-    expect(await succeed('containers:rm web --force')).toMatchObject({ containers: ['web-1'] });
+    expect(await remove('web --force')).toMatchObject({ containers: ['web-1'] });
   });
 
   it('leaves the container of an earlier release removable, even with the same labels', async () => {
@@ -284,7 +284,7 @@ describe('an image that was committed from a container of the service', () => {
     const { 'zkd.run.name': _name, ...labels } = spec.labels ?? {};
     world.engine.addImage('web:1', { labels });
     await world.engine.createContainer({ ...spec, name: 'old', labels });
-    expect(await succeed('containers:rm web --force')).toMatchObject({ containers: ['old', ...REPLICAS] });
+    expect(await remove('web --force')).toMatchObject({ containers: ['old', ...REPLICAS] });
   });
 
   it('does not make a rollout to another image drop the labels and the connection string', async () => {
@@ -298,10 +298,10 @@ describe('an image that was committed from a container of the service', () => {
 });
 
 describe('the advice for removing a service', () => {
-  it.each(['cluster:down zk', `${RUN} --cluster other`])('names the owner after %s', async (line) => {
+  it('names the owner after a conflict of names', async () => {
     await succeed('cluster:up other --size 1 --no-wait --client-port auto');
-    expect((await zkd(line)).stderr).toContain('zkd containers rm web --cluster zk');
-    expect(await succeed('containers:rm web --cluster zk --force')).toMatchObject({ containers: REPLICAS });
+    expect((await zkd(`${RUN} --cluster other`)).stderr).toContain('zkd containers rm web --cluster zk');
+    expect(await remove('web --cluster zk --force')).toMatchObject({ containers: REPLICAS });
   });
 
   it('names the owner if all containers belong to another ensemble', async () => {
@@ -316,7 +316,7 @@ describe('the advice for removing a service', () => {
     const openError = new ZkdError('zookeeper-unavailable', 'There is no quorum');
     const { exitCode, stderr } = await zkd('containers:rm web --cluster other', { openError });
     expect(exitCode).toBe(6);
-    expect(stderr).toMatch(/being updated[^]*zkd cluster down other --volumes --force/);
+    expect(stderr).toMatch(/being updated[^]*zkd cluster down other --services/);
   });
 });
 

@@ -13,6 +13,7 @@ const ensembles = useEnsembles();
 const WORKFLOW = new URL('../../../docs/examples/ci/github-service.yml', import.meta.url);
 const workflow = parse(await readFile(WORKFLOW, 'utf8')) as { jobs: { test: { steps: { run?: string }[] } } };
 const STEPS = workflow.jobs.test.steps.flatMap(({ run = '' }) => (run.startsWith('zkd ') ? [run] : []));
+const REMOVE_SERVICE = 'zkd containers rm shop --force --volumes';
 
 let image: string;
 let name: string;
@@ -38,10 +39,12 @@ async function runScript(script: string, variables: Record<string, string> = {})
   return { log: stdout, exitCode };
 }
 
-async function pass(command: string): Promise<void> {
-  const { log, exitCode } = await runScript(findStep(command));
+async function passScript(script: string): Promise<void> {
+  const { log, exitCode } = await runScript(script);
   expect(exitCode, log).toBe(0);
 }
+
+const pass = (command: string): Promise<void> => passScript(findStep(command));
 
 /** Runs a step whose JSON is read by another program, so that only stderr reaches the log. */
 async function fail(command: string, exitCode: number, variables?: Record<string, string>): Promise<string> {
@@ -64,7 +67,7 @@ describe("the log of the CI guide's job", () => {
     const withoutAgent = await fail('containers run', 7, { ZKD_TIMEOUT: '1s' });
     expect(withoutAgent).toMatch(/Warning: No agent is running.*containers agent --explicit --detach[^]*Error: /);
     await pass('containers agent');
-    await pass('containers rm');
+    await passScript(REMOVE_SERVICE);
 
     await writeFile('app.env', 'STRIPE_API_KEY=hidden-1\nDB_PASS=hidden-2\nAUTH_TOKEN=hidden-3\n');
     const crash = `'echo "$STRIPE_API_KEY, app:$DB_PASS@tcp(db), Bearer $AUTH_TOKEN: login failed"; exit 1'`;
@@ -74,7 +77,7 @@ describe("the log of the CI guide's job", () => {
     expect(crashing.log).toContain('login failed');
     expect(crashing.exitCode).toBe(10);
     expect(crashing.log).not.toContain('hidden-');
-    await pass('containers rm');
+    await passScript(REMOVE_SERVICE);
     await pass('containers run');
     await pass('containers ls');
 
@@ -82,14 +85,12 @@ describe("the log of the CI guide's job", () => {
     const stopped = `Error: Ensemble "${name}" is stopped\nTry:   zkd cluster start ${name}`;
     expect(await fail('containers ls', 6)).toContain(stopped);
     expect(await fail('containers ls', 6, { ZKD_CONNECT: connect })).toContain(stopped);
-    expect(await fail('containers rm', 6)).toContain(`Ensemble "${name}" is stopped`);
     const status = await runScript('zkd cluster status --json | cat >/dev/null');
     expect(status.log).toContain('member 1: not running');
     expect(status.exitCode).toBe(10);
 
     expect(await fail('cluster down', 5, { DOCKER_HOST: 'unix:///nonexistent.sock' })).toContain('/nonexistent.sock');
     await pass('cluster down');
-    await pass('containers rm');
     await expectNothingLeft(name);
     expect(broken.size).toBe(STEPS.length);
   });

@@ -1,6 +1,6 @@
 /** A CI job that starts a service passes twice on the same engine. Each of its steps is a separate process. */
 // @module-tag gcc
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 import { execa } from 'execa';
@@ -10,7 +10,6 @@ import { removeContainers } from '../../support/app-containers.js';
 import { httpServerImage } from '../../support/http-server.js';
 import { ZKD } from '../../support/machines/machine.js';
 import { docker, expectNothingLeft, IMAGE, useEnsembles } from '../../support/scenario.js';
-import { removeVolumes } from '../../support/volumes.js';
 import { HAPROXY } from '../../support/scenarios/balanced-services.js';
 
 const ensembles = useEnsembles();
@@ -84,7 +83,7 @@ describe('a job with a service', () => {
         await runStep(`zkd cluster stop ${name}`);
       }
       // Unlike the test's web server, ZooKeeper's image has anonymous volumes.
-      const line = run.replace('nginx:1.28', `${IMAGE} sleep 600`);
+      const line = run.replace('nginx:1.28', `${IMAGE} -- sh -c 'trap exit TERM; sleep 600 & wait'`);
       if (run.startsWith('zkd ')) output += await runStep(line, variables);
     }
     expect(output).toContain('deleted the data in 6 anonymous volumes');
@@ -93,27 +92,36 @@ describe('a job with a service', () => {
     await expectNothingLeft(name);
   });
 
-  it('passes twice under cluster run, which keeps the stopped containers and their volumes', async () => {
-    const program = String.raw`trap \"echo stopped; exit\" TERM; sleep 600 & wait`;
+  it('passes twice under cluster run, which saves the logs of a failure and leaves no container or volume', async () => {
+    const program = String.raw`trap exit TERM; echo \"started with \$API_TOKEN\"; sleep 600 & wait`;
     const script = [
-      `zkd containers run --service ${service} --port 80 ${IMAGE} -- sh -c "${program}"`,
+      `zkd containers run --service ${service} --port 80 --env API_TOKEN=hidden-value ${IMAGE} -- sh -c "${program}"`,
       `zkd lb up ${service} --name ${service}-lb --image ${HAPROXY}`,
+      `docker inspect --format "{{range .Mounts}}{{.Name}} {{end}}" ${service}-1 >volumes.txt`,
+      'exit $CODE',
     ].join('\n');
-    const volumes: string[] = [];
-    ensembles.defer(() => removeContainers(service).then(() => removeVolumes(...volumes)));
-    for (const round of ['first job', 'second job']) {
-      await runStep(`zkd cluster run -- sh -ec '${script}'`);
-      expect(await listContainers('{{.State}}'), round).toBe('exited\nexited');
-      expect(await docker('logs', `${service}-1`), round).toBe('stopped');
-      const mounted = await docker('inspect', '--format', '{{range .Mounts}}{{.Name}} {{end}}', `${service}-1`);
-      volumes.push(...mounted.trim().split(' '));
+    for (const CODE of ['0', '42']) {
+      const line = `code=0; zkd cluster run --logs logs -- sh -ec '${script}' || code=$?; test $code = $CODE`;
+      await runStep(line, { CODE });
+      expect(await listContainers('{{.Names}}'), CODE).toBe('');
+      const mounted = (await readFile('volumes.txt', 'utf8')).trim().split(' ');
+      expect(mounted).toHaveLength(3);
+      const volumes = await docker('volume', 'ls', '--quiet');
+      for (const volume of mounted) expect(volumes).not.toContain(volume);
     }
-    const owner = await docker('inspect', '--format', '{{index .Config.Labels "zkd.run.cluster"}}', `${service}-1`);
-    expect(await runStep(`zkd containers rm ${service} --cluster ${owner}`)).toContain(
-      `volume ${volumes.at(-1)}: kept`,
-    );
-    expect(await listContainers('{{.Names}}')).toBe(`${service}-lb`);
-    expect((await docker('volume', 'ls', '--quiet')).split('\n')).toEqual(expect.arrayContaining(volumes));
+    const log = await readFile(`logs/containers/${service}-1.txt`, 'utf8');
+    expect(log).toContain('started with');
+    expect(log).not.toContain('hidden-value');
+    expect(await readdir('logs/containers')).toContain(`${service}-lb.txt`);
+  });
+
+  it('is kept by --keep-on-failure, until the next run removes it', async () => {
+    const script = `zkd containers run --service ${service} --port 80 --env GRACE_MS=0 ${image} && false`;
+    await runStep(`! zkd cluster run ${name} --keep-on-failure -- sh -c '${script}'`);
+    expect(await listContainers('{{.State}}')).toBe('running');
+    await runStep(`zkd cluster run ${name} -- true`);
+    expect(await listContainers('{{.Names}}')).toBe('');
+    await expectNothingLeft(name);
   });
 });
 

@@ -70,7 +70,7 @@ it('parallel jobs and a compose project register, change and remove only their o
     await zkd('config set app/color blue');
     await zkd(`config sync app --service ${service} --path /tmp/app.env`);
     expect(await zkd(`containers rollout ${service} --env STAGE=2`)).toMatchObject({ changed: true });
-    expect(await zkd(`containers rm ${service} --force`)).toHaveProperty('containers.length', 1);
+    expect(await zkd(`containers rm ${service} --force`)).toHaveProperty('services.0.containers.length', 1);
   };
   await Promise.all([first.zkd, inProject].map(changeAndCleanUp));
   expect(await first.zkd(`lb rm ${service} --force`)).toMatchObject({ balancer: `${first.name}-lb` });

@@ -33,8 +33,7 @@ it('containers rm sends the stop signal to all containers of a killed rollout, a
 
   expect(await zkd(['containers', 'rm', service], options)).toMatchObject({ exitCode: 12 });
   expect(await succeed(['containers', 'rm', service, '--force'], options)).toMatchObject({
-    containers: [`${service}-1`, `${service}-1.next`, `${service}-2`],
-    keptVolumes: [service],
+    services: [{ containers: [`${service}-1`, `${service}-1.next`, `${service}-2`], keptVolumes: [service] }],
   });
   expect(await docker('ps', '--all', '--quiet', '--filter', `name=^${service}`)).toBe('');
   expect(await docker('run', '--rm', ...mount, HAPROXY, 'cat', '/out/log')).toBe('stopped\nstopped\nstopped');
@@ -51,7 +50,14 @@ it('containers rm tells its own containers from others of a committed image with
   await docker('commit', `${service}-1`, service);
   await zkd([...run, '--replicas', '2', '--', 'true'], options);
   await docker('create', '--name', `${service}-manual`, '--network', `zkd-${cluster.name}`, service);
-  expect(await succeed(['containers', 'rm', service, '--force'], options)).toMatchObject({
-    containers: [`${service}-1`, `${service}-2`],
+  expect(await succeed(['containers', 'rm', '-fv', `${service}-2`, `${service}-manual`], options)).toMatchObject({
+    services: [{ service, containers: [`${service}-2`] }],
+    skipped: [{ container: `${service}-manual` }],
   });
+  expect(await succeed(['containers', 'rm', service, '--force'], options)).toMatchObject({
+    services: [{ containers: [`${service}-1`] }],
+  });
+  expect(await docker('ps', '--all', '--format', '{{.Names}}', '--filter', `name=^${service}`)).toBe(
+    `${service}-manual`,
+  );
 });

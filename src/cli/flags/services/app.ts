@@ -1,6 +1,6 @@
 /** Flags for the settings of a service's containers, which `containers run` and `containers rollout` share. */
 import { custom, option, string } from '@oclif/core/flags';
-import { ZkdError } from '../../../errors.js';
+import { invalidValue, ZkdError } from '../../../errors.js';
 import {
   CONNECT_VARIABLE,
   hasItems,
@@ -23,15 +23,22 @@ import {
   type InstanceDetailFlagValues,
 } from './registry.js';
 import { repeatedValues } from '../common/repeated.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 
 const MAX_REPLICAS = 100;
+
+function parseReplicas(input: string): number {
+  if (input !== '0') return parseWholeNumber(input, 'Number of replicas', 1, MAX_REPLICAS);
+  throw invalidValue('Number of replicas', input, `a whole number from 1 to ${MAX_REPLICAS}`, {
+    suggestions: [advice`To stop a service, and keep its settings: ${cmd`zkd containers stop SERVICE`}`],
+  });
+}
 
 export const replicasFlag = {
   replicas: custom<number>({
     env: 'ZKD_REPLICAS',
     helpValue: 'N',
-    parse: async (input) => parseWholeNumber(input, 'Number of replicas', 1, MAX_REPLICAS),
+    parse: async (input) => parseReplicas(input),
     summary: `Number of containers, 1 to ${MAX_REPLICAS}. [default: 1]`,
   })(),
 };

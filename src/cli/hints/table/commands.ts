@@ -310,7 +310,7 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
   hintsFor('containers')('maint', 'zkd containers drain CONTAINER', 'zkd containers undrain CONTAINER'),
   hintsFor('containers')('get', 'zkd containers ls SERVICE', 'For one address: zkd containers resolve SERVICE'),
   hintsFor('containers')('create', `To create and start containers: ${RUN_SERVICE}`),
-  ...forDocker('containers', 'kill start stats stop top'),
+  ...forDocker('containers', 'kill stats top'),
   ...forDocker('lb', 'inspect logs restart start stop'),
   hintsFor('containers')('scale', 'zkd containers rollout SERVICE --replicas N'),
   hintsFor('containers')('deploy upgrade', 'zkd containers rollout SERVICE --image REFERENCE'),

@@ -1,9 +1,9 @@
-/** Labels, stops and replaces the containers and balancers that zkd creates for the ensemble of a `cluster run`. */
+/** Labels, finds and replaces the containers and balancers that zkd creates for the ensemble of a `cluster run`. */
 import type { ActionContext } from '../../../action-context.js';
-import { isUp, shutDownContainer, type ContainerSummary, type Engine, type Labels } from '../../../engine/index.js';
-import { hasReason, messageOf } from '../../../errors.js';
+import { isUp, type ContainerSummary, type Engine, type Labels } from '../../../engine/index.js';
+import { hasReason } from '../../../errors.js';
+import { compare } from '../../../runtime/compare.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
-import { step } from '../../../runtime/step-observer.js';
 import { LABEL, networkName } from '../../model/names.js';
 import { hasOwnLabel, selectWithOwnLabel } from '../../observe/app-containers.js';
 
@@ -21,25 +21,21 @@ export async function readDependentLabels(engine: Engine, name: string | undefin
 }
 
 /**
- * Stops the containers that were created for this ensemble, and have no other network. They are kept, because scripts
- * may read their logs. The ensemble's id is ignored, because a later run with the same name starts them again.
+ * Finds the containers that were created for a temporary ensemble of this name. The ensemble's id is ignored, because a
+ * later run with the same name starts the containers that an earlier release has left.
  */
-export async function stopDependents(name: string, context: ActionContext): Promise<void> {
-  const { engine, observer } = context;
-  const hasOtherNetwork = ({ networks, networkMode }: ContainerSummary): boolean =>
-    networkMode === 'host' || networks.some((network) => network.name !== networkName(name));
-  const stop = async (container: ContainerSummary): Promise<void> => {
-    try {
-      await step(context, `stop container ${container.name}`, () => shutDownContainer(engine, container));
-    } catch (error) {
-      if (hasReason(error, 'no-such-container')) return;
-      observer.warn(`Container "${container.name}" could not be stopped: ${messageOf(error)}`);
-    }
-  };
+export async function findDependents(name: string, engine: Engine): Promise<ContainerSummary[]> {
   const labelled = await engine.listContainers({ [DEPENDENT_LABEL]: true });
   const candidates = labelled.filter(({ labels }) => ensembleNameOf(labels) === name);
   const dependents = await selectWithOwnLabel(engine, candidates, DEPENDENT_LABEL);
-  await Promise.all(dependents.filter((container) => isUp(container) && !hasOtherNetwork(container)).map(stop));
+  return dependents.sort((a, b) => compare(a.name, b.name));
+}
+
+/** Finds the dependents that end with the ensemble. Something else may use one that has another network. */
+export async function findRemovableDependents(name: string, engine: Engine): Promise<ContainerSummary[]> {
+  const hasOtherNetwork = ({ networks, networkMode }: ContainerSummary): boolean =>
+    networkMode === 'host' || networks.some((network) => network.name !== networkName(name));
+  return (await findDependents(name, engine)).filter((container) => !hasOtherNetwork(container));
 }
 
 /**

@@ -1,6 +1,7 @@
 /** `run -- COMMAND`: provides an ensemble that exists only while a command is running. */
 import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../../errors.js';
+import type { ContainerSummary } from '../../../engine/index.js';
 import type { ImageChoice } from '../../../engine/images/index.js';
 import { takeDown } from '../removal/down.js';
 import { bringUp, type UpResult } from '../up/up.js';
@@ -15,7 +16,7 @@ import { findImage } from '../../gather/image.js';
 import type { UpContext } from '../../gather/up-context.js';
 import type { UpRequest } from '../../plan/up-request.js';
 import { issueRunUser, removeRunFiles, withRunFiles } from '../users/run-user.js';
-import { stopDependents } from './run-dependents.js';
+import { findDependents, findRemovableDependents } from './run-dependents.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../../action-context.js';
@@ -84,7 +85,8 @@ async function finishRun(
 
 async function tryExportLogs(name: string, directory: string, context: ActionContext): Promise<void> {
   try {
-    const { dir } = await exportEnsemble({ name, directory, members: [] }, context);
+    const services = await findDependents(name, context.engine);
+    const { dir } = await exportEnsemble({ name, directory, members: [], services }, context);
     const trace = cmd`zkd cluster trace --from-dir ${dir}`;
     context.observer.warn(advice`The run failed; the logs are in ${dir}\nTo see the elections: ${trace}`);
   } catch (error) {
@@ -93,13 +95,13 @@ async function tryExportLogs(name: string, directory: string, context: ActionCon
 }
 
 /**
- * Removes the ensemble. A failure causes only a warning, because zkd must exit with the code of the user's command. The
- * next run tries the removal again.
+ * Removes the ensemble with its services. A failure causes only a warning, because zkd must exit with the code of the
+ * user's command. The next run tries the removal again.
  */
 async function tryRemoveEnsemble(name: string, context: ActionContext): Promise<void> {
   try {
-    await stopDependents(name, context);
-    await takeDown({ name, volumes: true, force: true }, context);
+    const findServices = (): Promise<ContainerSummary[]> => findRemovableDependents(name, context.engine);
+    await takeDown({ name, services: true, volumes: true, force: true }, { ...context, findServices });
   } catch (error) {
     context.signal.throwIfAborted();
     context.observer.warn(`Ensemble "${name}" could not be removed: ${messageOf(error)}`);

@@ -23,6 +23,8 @@ export interface StopRequest {
   readonly members: readonly number[];
   /** Whether to stop members even if that loses the quorum, or data that is only in their memory. */
   readonly force: boolean;
+  /** Runs once nothing can refuse the stop, while the members are still running. */
+  readonly beforeStop?: () => Promise<void>;
 }
 
 /**
@@ -49,6 +51,7 @@ export async function stopMembers(request: StopRequest, context: ActionContext):
     if (loss) throw loss;
   }
   const check = await checkShutdown(observed, { ids: chosen.map(({ id }) => id), force, verifiesAll: !force }, context);
+  await request.beforeStop?.();
   const tasks = chosen.map((member) => ({
     id: member.id,
     container: member.container.name,

@@ -24,6 +24,8 @@ export interface RemovalOutcome {
   readonly members: readonly MemberAction[];
   readonly volumes: { readonly removed: readonly string[]; readonly failed: readonly string[] };
   readonly networks: NetworkOutcome;
+  /** The containers of services that could not be removed, with the reason. */
+  readonly failedServices?: readonly string[];
   readonly startedAt: number;
 }
 
@@ -60,7 +62,8 @@ export const previewRemoval = (
   dryRun: true,
 });
 
-export function buildRemovalResult({ observed, members, volumes, networks, startedAt }: RemovalOutcome): RemovalResult {
+export function buildRemovalResult(outcome: RemovalOutcome): RemovalResult {
+  const { observed, members, volumes, networks, failedServices = [], startedAt } = outcome;
   const result: RemovalResult = {
     cluster: observed.name,
     changed: members.some(({ action }) => action !== 'unchanged') || volumes.removed.length > 0 || networks.removed > 0,
@@ -71,6 +74,7 @@ export function buildRemovalResult({ observed, members, volumes, networks, start
     tookMs: Math.round(performance.now() - startedAt),
   };
   const failures = [
+    ...failedServices,
     ...members.flatMap(({ container, error }) => (error === null ? [] : [`${container}: ${error}`])),
     ...networks.failed,
     ...volumes.failed,

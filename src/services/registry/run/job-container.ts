@@ -60,6 +60,9 @@ export function jobContainer(job: Job, lock: JobLock | undefined): ContainerSpec
   };
 }
 
+/** Returns whether `containers run --rm` has created the container. */
+export const isJob = ({ name, labels }: ContainerSummary): boolean => labels[JOB_LABEL.name] === name;
+
 /** Returns the containers of earlier holders of the job's lock, and those of any job that were never started. */
 export async function findAbandonedJobs(
   engine: Engine,
@@ -67,7 +70,7 @@ export async function findAbandonedJobs(
   lock: JobLock | undefined,
 ): Promise<ContainerSummary[]> {
   const listed = await engine.listContainers({ [JOB_LABEL.name]: true });
-  const jobs = listed.filter(({ name, labels }) => labels[JOB_LABEL.name] === name);
+  const jobs = listed.filter(isJob);
   const nowMs = jobs.some(({ state }) => state === 'created') ? await engine.readClock() : 0;
   const isNeverStarted = ({ state, createdAt }: ContainerSummary): boolean =>
     state === 'created' && nowMs - Date.parse(createdAt) > MAX_START_DELAY_MS;

@@ -68,7 +68,7 @@ it('the advice of a failed dry run of containers rm has only dry runs', async ()
   await contact(`${RUN} --cluster zk`);
   const openError = new ZkdError('zookeeper-unavailable', 'The servers are down');
   const { stderr } = await contact('containers rm web --cluster zk --dry-run', { openError });
-  expect(stderr).toMatch(/zkd cluster down zk --volumes --force --dry-run && zkd containers rm .* --dry-run/);
+  expect(stderr).toContain('zkd cluster down zk --services --dry-run');
 });
 
 it.each(['--cluster prod', '--kube prod/zk'])('the agent of %s can be stopped after that is gone', async (target) => {

@@ -19,7 +19,7 @@ it.each(examples)('containers %s: %s', async (id, text) => {
   } else {
     await world.serve('web', 'web-1', text.includes('ls --tag blue') ? { tags: ['blue'] } : {});
   }
-  if (/--min-instances|web-2/.test(text)) await world.serve('web', 'web-2');
+  if (id !== 'rm' && /--min-instances|web-2/.test(text)) await world.serve('web', 'web-2');
   if (text.includes('--min-instances 3')) await world.serve('web', 'web-3');
   if (id === 'logs') world.engine.log('web-1', 'started');
   world.engine.onAttach =
@@ -27,7 +27,8 @@ it.each(examples)('containers %s: %s', async (id, text) => {
     async ({ write }) =>
       write(Buffer.from('output')).then(() => 0);
   if (id === 'rollout' || id === 'rm') {
-    await world.run('run', ['--service', 'web', '--port', '80', '--network', 'app', 'web:1']);
+    const replicas = id === 'rm' ? ['--replicas', '2'] : [];
+    await world.run('run', ['--service', 'web', '--port', '80', '--network', 'app', ...replicas, 'web:1']);
     world.engine.onStart = ({ name }) => {
       world.engine.setHealth(name, 'healthy');
       return world.register('web', name);
@@ -35,7 +36,7 @@ it.each(examples)('containers %s: %s', async (id, text) => {
     if (text.endsWith('--undo')) await world.run('rollout', ['web', '--replicas', '2']);
   }
   const [typed = ''] = (text.split('<%= config.bin %> ')[1] ?? '').split(/ [|>] |\)/);
-  const quiet = ['drain', 'exec', 'restart', 'rollout', 'rm'].includes(id) ? ['--quiet'] : [];
+  const quiet = ['drain', 'exec', 'restart', 'rollout', 'rm', 'start', 'stop'].includes(id) ? ['--quiet'] : [];
   const argv = [...quiet, ...typed.split(' ').slice(2)];
   if (argv.includes('--rm')) {
     world.engine.onStart = ({ name }) => {

@@ -99,7 +99,7 @@ it('the first remedy is never to remove what belongs to another ZooKeeper', asyn
     ['containers:rm web', 3, 'docker ps --all --filter label=zkd.service'],
     ['containers:run --service web --port 80 --name zk-web web:1', 4, '--name ANOTHER'],
     ['lb:up web --name zk-lb', 4, '--name NAME'],
-    ['cluster:down', 12, 'docker stop zk-web blue-labelled blue-lb'],
+    ['cluster:down', 12, 'docker stop zk-web blue-labelled'],
   ] as const) {
     const error = await errorOf(`${line} --cluster blue`);
     expect([error.exitCode, error.suggestions[0]], line).toEqual([exitCode, remedy]);

@@ -1,8 +1,8 @@
-/** Determines what happens to the volumes of the containers that `containers rm` removes. */
+/** Determines what happens to the volumes of the containers of services when zkd removes them. */
 import { isAnonymousVolume, type ContainerSummary, type Engine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import { listPassedVolumes } from './passed-volumes.js';
+import { listPassedVolumes } from '../model/passed-volumes.js';
 
 export interface VolumeOutcome {
   readonly keptVolumes: readonly string[];

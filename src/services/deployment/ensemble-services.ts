@@ -1,0 +1,52 @@
+/** Finds the containers that zkd has created for a managed ensemble. It needs neither ZooKeeper nor the ensemble. */
+import { selectWithOwnLabel } from '../../cluster/index.js';
+import type { ContainerDetails, ContainerSummary, Engine } from '../../engine/index.js';
+import { compare } from '../../runtime/compare.js';
+import { inspectAll } from '../../servers/access/index.js';
+import { findEnsembleBalancers } from '../balancer/index.js';
+import { isJob, OWNER_LABEL, ownerOf, readServersLabel, RUN_LABEL, withNeighbours } from '../registry/index.js';
+import { rejectNewerFormat } from './removal-scope.js';
+
+export interface EnsembleServices {
+  /** The containers of `containers run`, below any root or chroot. */
+  readonly replicas: readonly ContainerDetails[];
+  /** The containers of `containers run --rm`. */
+  readonly jobs: readonly ContainerSummary[];
+  readonly balancers: readonly ContainerSummary[];
+}
+
+const byName = (a: ContainerSummary, b: ContainerSummary): number => compare(a.name, b.name);
+
+const clusterOfJob = ({ labels }: ContainerSummary): string | undefined =>
+  labels[OWNER_LABEL.cluster] ?? readServersLabel(labels)?.cluster;
+
+/** Finds the containers in any state. Rejects with `refused` if a newer zkd has created one of the replicas. */
+export async function findEnsembleServices(cluster: string, engine: Engine): Promise<EnsembleServices> {
+  const [all, balancers] = await Promise.all([engine.listContainers({}), findEnsembleBalancers(engine, cluster)]);
+  const others = all.filter((container) => !isJob(container));
+  return {
+    replicas: await selectReplicas(cluster, others, engine),
+    jobs: all.filter((container) => isJob(container) && clusterOfJob(container) === cluster),
+    balancers: balancers.map(({ container }) => container),
+  };
+}
+
+async function selectReplicas(
+  cluster: string,
+  containers: readonly ContainerSummary[],
+  engine: Engine,
+): Promise<ContainerDetails[]> {
+  // Without the label, only an inspection shows the connection string.
+  const candidates = containers.filter(({ labels }) => (labels[OWNER_LABEL.cluster] ?? cluster) === cluster);
+  const created = await inspectAll(engine, await selectWithOwnLabel(engine, candidates, RUN_LABEL));
+  const selected = await withNeighbours({ cluster }, engine, created);
+  const replicas = created.filter((container) => ownerOf(container, selected).cluster === cluster);
+  for (const container of replicas) rejectNewerFormat(container);
+  return replicas.sort(byName);
+}
+
+/** Works like {@link findEnsembleServices}, and returns one list that is sorted by name. */
+export async function listEnsembleServices(cluster: string, engine: Engine): Promise<ContainerSummary[]> {
+  const { replicas, jobs, balancers } = await findEnsembleServices(cluster, engine);
+  return [...replicas, ...jobs, ...balancers].sort(byName);
+}

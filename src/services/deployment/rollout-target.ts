@@ -1,0 +1,31 @@
+/** Lets `containers rollout` take the name of a container in place of its service. */
+import { ZkdError } from '../../errors.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { SERVICE_LABEL } from '../registry/index.js';
+import type { DeploymentContext } from './context.js';
+import type { ScheduleRequest } from './planner.js';
+import { finalName } from './replace.js';
+import { findCreatedContainer, inspectContainers } from './scope.js';
+
+/** Limits a request to one container if it names that instead of a service. If both have the name, the service wins. */
+export async function resolveContainerName<Request extends ScheduleRequest>(
+  request: Request,
+  { engine }: DeploymentContext,
+): Promise<Request> {
+  if ((await inspectContainers(request.service, engine)).length > 0) return request;
+  const container = await findCreatedContainer(request.service, engine);
+  const service = container?.labels[SERVICE_LABEL.service];
+  if (!container || service === undefined) return request;
+  const flag = findServiceFlag(request);
+  if (flag === undefined) return { ...request, service, name: finalName(container) };
+  throw new ZkdError('usage', `${flag} requires a service, but "${request.service}" is a container`, {
+    suggestions: [advice`Run the same command with its service: ${cmd`${service}`}`],
+    details: { container: container.name, service },
+  });
+}
+
+function findServiceFlag({ undo, replicas, name }: ScheduleRequest): string | undefined {
+  if (undo) return '--undo';
+  if (replicas !== undefined) return '--replicas';
+  return name === undefined ? undefined : '--name';
+}

@@ -1,0 +1,86 @@
+/** Finds the containers that the names of services and containers mean, for a restart, a stop or a start. */
+import type { ContainerDetails } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import { compare } from '../../runtime/compare.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { inspectAll } from '../../servers/access/index.js';
+import { labelledService, OWNER_LABEL, readMarks, runUnderLease, viewEngine } from '../registry/index.js';
+import { findReplicas, noReplicasError, type SkippedReplica } from '../registry/replicas/index.js';
+import { findInstance, releaseAbandonedDrains } from '../serving/index.js';
+import type { DeploymentContext } from './context.js';
+import { leaseService } from './lease.js';
+import type { RestartFacts } from './restart-order.js';
+
+export interface Selection {
+  /** The name that the user has passed. */
+  readonly name: string;
+  readonly service: string;
+  /** At least one container, in any state. */
+  readonly containers: readonly ContainerDetails[];
+  /** The instances that belong to another ZooKeeper or engine. */
+  readonly skipped: readonly SkippedReplica[];
+  readonly facts: RestartFacts;
+}
+
+export const describeSkip = ({ container, cause }: SkippedReplica): string => `Skipped ${container}: ${cause}`;
+
+/** Warns about each skipped instance. Rejects with `not-found` if the name means no instance of this registry. */
+export async function selectReplicas(name: string, context: DeploymentContext): Promise<Selection> {
+  const { engine, session, root, observer } = context;
+  const [view] = await Promise.all([viewEngine(engine), session.sync('/')]);
+  const replicas = await findReplicas(session, { root, name }, { engine, view, identity: context });
+  const [containers, marks] = await Promise.all([
+    inspectAll(engine, replicas.containers),
+    readMarks(session, view.engine.id),
+  ]);
+  for (const skip of replicas.skipped) observer.warn(describeSkip(skip));
+  const [first] = containers;
+  if (!first) throw noReplicasError(replicas, view);
+  const service = replicas.service ?? (await findServiceOf(first, context));
+  return { name, service, containers, skipped: replicas.skipped, facts: { containers: view.containers, marks } };
+}
+
+/** Rejects for a container that is no instance of this registry, such as a member of the ensemble. */
+async function findServiceOf({ id, name, labels }: ContainerDetails, context: DeploymentContext): Promise<string> {
+  const { services, registrations } = await findInstance(id, context);
+  const root = labels[OWNER_LABEL.root] ?? context.root;
+  if (root !== context.root && registrations.length === 0) {
+    throw new ZkdError('not-found', `Container "${name}" belongs to the registry in ${root}`, {
+      details: { container: name },
+      suggestions: [advice`Run the same command with ${cmd`--root ${root}`}`],
+    });
+  }
+  return labelledService(labels) ?? (services.toSorted()[0] as string);
+}
+
+export async function selectAll(names: readonly string[], context: DeploymentContext): Promise<Selection[]> {
+  const selections: Selection[] = [];
+  for (const name of names) selections.push(await selectReplicas(name, context));
+  return selections;
+}
+
+/** Returns each container once, because the user may name a service and one of its containers. */
+export function containersOf(selections: readonly Selection[]): ContainerDetails[] {
+  const all = selections.flatMap(({ containers }) => containers);
+  return [...new Map(all.map((container) => [container.id, container])).values()];
+}
+
+/**
+ * Waits for the leases of the services, and calls `work` with the containers that the names mean then. The leases are
+ * taken in the order of the names, so that two commands cannot wait for each other. They exclude deliveries too,
+ * because those may take another replica out of service.
+ */
+export async function withLeases<Result>(
+  planned: readonly Selection[],
+  context: DeploymentContext,
+  work: (selections: readonly Selection[], leased: DeploymentContext) => Promise<Result>,
+): Promise<Result> {
+  const services = [...new Set(planned.map(({ service }) => service))].sort(compare);
+  let leased = context;
+  for (const service of services) leased = { ...leased, ...(await leaseService(service, 'rollout', leased)) };
+  return runUnderLease(leased.engine, async () => {
+    await releaseAbandonedDrains(services, leased);
+    const names = planned.map(({ name }) => name);
+    return work(await selectAll(names, leased), leased);
+  });
+}

@@ -1,0 +1,105 @@
+/** Puts the services of an ensemble to sleep and wakes them, for `--services` of `cluster stop` and `cluster start`. */
+import type { ActionContext } from '../../action-context.js';
+import { isUp, shutDownContainer, type ContainerDetails, type ContainerSummary } from '../../engine/index.js';
+import { hasReason } from '../../errors.js';
+import { settleAll } from '../../runtime/async/settle-all.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { unlessAborted } from '../../runtime/process/interruption.js';
+import { advice } from '../../runtime/text/suggestion.js';
+import { inspectAll } from '../../servers/access/index.js';
+import { waitForHaproxy } from '../balancer/index.js';
+import { DEFAULT_ROOT, OWNER_LABEL, SERVICE_LABEL, withNeighbours } from '../registry/index.js';
+import { adviseOnRollout, BEING_REPLACED, isAgentRunning } from '../serving/index.js';
+import { actOnEach } from './act-on-each.js';
+import type { DeploymentContext } from './context.js';
+import { findEnsembleServices } from './ensemble-services.js';
+import { namesOf } from './remove.js';
+import { finalName } from './replace.js';
+import { wasCreatedFor } from './scope.js';
+import { isAsleep, markAsleep } from './sleep-mark.js';
+import { awaitReplica, awaitRunning, needsStart, NO_AGENT_WARNING, startContainer } from './start-replica.js';
+
+export interface WokenServices {
+  /** The names of the containers that were started. */
+  readonly started: readonly string[];
+  /** The names of the containers that stay stopped, because `cluster stop --services` has not stopped them. */
+  readonly leftStopped: readonly string[];
+  /** The replicas that should be running now, in their state before the start. */
+  readonly replicas: readonly ContainerDetails[];
+}
+
+const ignoreMissing = ignoreError('The container is gone', { only: (error) => hasReason(error, 'no-such-container') });
+
+/** Stops the running containers, and returns their names. It needs no ZooKeeper, and is safe to repeat. */
+export async function putServicesToSleep(cluster: string, context: ActionContext): Promise<string[]> {
+  const { engine } = context;
+  const found = await findEnsembleServices(cluster, engine);
+  const balancers = found.balancers.filter(isUp);
+  const others = [...found.replicas, ...found.jobs].filter(isUp);
+  // HAProxy finishes its open requests before it exits, which drains the replicas.
+  for (const group of [balancers, others])
+    await actOnEach(group, 'stop', context, (container) => putToSleep(container, context).catch(ignoreMissing));
+  return namesOf([...balancers, ...others]);
+}
+
+async function putToSleep({ id }: ContainerSummary, { engine, signal }: ActionContext): Promise<void> {
+  const container = await engine.findContainer(id);
+  if (!container || !isUp(container)) return;
+  // The mark comes first, so that no container is forgotten if zkd is killed. A job is removed when it stops.
+  if (!container.autoRemove) await markAsleep(engine, container);
+  await unlessAborted(shutDownContainer(engine, container), signal);
+  const stopped = await engine.findContainer(id);
+  // A restart policy may have begun another run in between.
+  if (stopped && stopped.startedAt !== container.startedAt) await markAsleep(engine, stopped);
+}
+
+/** Starts the containers that {@link putServicesToSleep} has stopped. It needs no ZooKeeper, and is safe to repeat. */
+export async function wakeServices(cluster: string, timeoutMs: number, context: ActionContext): Promise<WokenServices> {
+  const { engine, signal } = context;
+  const found = await findEnsembleServices(cluster, engine);
+  const balancers = await inspectAll(engine, found.balancers);
+  const all = [...found.replicas, ...balancers];
+  const selected = await selectAwake(all, context);
+  const toStart = selected.filter(needsStart);
+  await actOnEach(toStart, 'start', context, async (container) => {
+    await startContainer(container, engine);
+    if (balancers.includes(container))
+      await waitForHaproxy(engine, container.name, container.id, { timeoutMs, signal });
+  });
+  return {
+    started: namesOf(toStart),
+    leftStopped: namesOf(all.filter((container) => !isUp(container) && !selected.includes(container))),
+    replicas: found.replicas.filter((container) => selected.includes(container)),
+  };
+}
+
+/** Selects the containers that are running or asleep. One that is paused stays so, because no stop has paused it. */
+async function selectAwake(all: readonly ContainerDetails[], context: ActionContext): Promise<ContainerDetails[]> {
+  const { engine, observer } = context;
+  const marks = await Promise.all(all.map((container) => isAsleep(engine, container)));
+  const marked = all.filter((_, index) => marks[index]);
+  return all.filter((container) => {
+    if (isUp(container)) return container.state !== 'paused';
+    if (!marked.includes(container)) return false;
+    // Two containers of a killed rollout are woken together only if they have been running together.
+    const isNewCounterpart = (other: ContainerDetails): boolean =>
+      finalName(other) === finalName(container) && isUp(other) && !marked.includes(other);
+    if (!all.some(isNewCounterpart)) return true;
+    const remedy = adviseOnRollout(container.labels[SERVICE_LABEL.service] ?? '');
+    observer.warn(advice`Skipped ${container.name}: ${BEING_REPLACED}. ${remedy}`);
+    return false;
+  });
+}
+
+/** Waits until the replicas get requests, each below its own root. Rejects like {@link awaitReplica}. */
+export async function awaitServices({ replicas }: WokenServices, base: Omit<DeploymentContext, 'root'>): Promise<void> {
+  const selected = await withNeighbours(base, base.engine, replicas);
+  const awaitOne = async (container: ContainerDetails): Promise<void> => {
+    const context = { ...selected, root: container.labels[OWNER_LABEL.root] ?? DEFAULT_ROOT };
+    // The records of a container with a chroot are in another registry.
+    if (!wasCreatedFor(container, context)) return awaitRunning(container, context);
+    await awaitReplica(container, context);
+    if (!(await isAgentRunning(context))) context.observer.warn(NO_AGENT_WARNING);
+  };
+  await settleAll(replicas.map(awaitOne));
+}

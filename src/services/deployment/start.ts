@@ -1,0 +1,80 @@
+/** `containers start`: starts the stopped containers of services, and waits until they get requests. */
+import { isUp, type ContainerDetails } from '../../engine/index.js';
+import { settleAll } from '../../runtime/async/settle-all.js';
+import type { ChangePlan } from '../../runtime/change.js';
+import type { SkippedReplica } from '../registry/replicas/index.js';
+import { adviseOnBrokenBalancers, BEING_REPLACED, isAgentRunning } from '../serving/index.js';
+import { actOnEach } from './act-on-each.js';
+import type { DeploymentContext } from './context.js';
+import { belongsToRollout, listLastingDrains, unfinishedRolloutError } from './restart-order.js';
+import { containersOf, describeSkip, selectAll, withLeases, type Selection } from './select-replicas.js';
+import { awaitReplica, needsStart, NO_AGENT_WARNING, startContainer } from './start-replica.js';
+
+interface StartedContainer {
+  readonly name: string;
+  /** A container that was paused or had lost its network counts as `started` too. */
+  readonly action: 'started' | 'unchanged';
+  /** Whether it stays out of service, because it was drained before. */
+  readonly drained: boolean;
+}
+
+export interface StartResult {
+  readonly changed: boolean;
+  readonly containers: readonly StartedContainer[];
+  readonly skipped: readonly SkippedReplica[];
+}
+
+/**
+ * Plans to start all containers at once. Safe to repeat, and then waits for the running ones too. Rejects with
+ * `not-found` if a name is unknown, and with `refused` if only a rollout may start what is stopped of a name.
+ */
+export async function planStart(
+  names: readonly string[],
+  context: DeploymentContext,
+): Promise<ChangePlan<StartResult>> {
+  const planned = withoutRollouts(await selectAll(names, context), context);
+  const services = planned.map(({ service }) => service);
+  for (const warning of await adviseOnBrokenBalancers(services, context)) context.observer.warn(warning);
+  return {
+    steps: containersOf(planned).flatMap((container) => (needsStart(container) ? `start ${container.name}` : [])),
+    preview: () => toResult(planned),
+    apply: () => withLeases(planned, context, (current, leased) => startAll(withoutRollouts(current, leased), leased)),
+  };
+}
+
+async function startAll(selections: readonly Selection[], context: DeploymentContext): Promise<StartResult> {
+  const { engine, observer } = context;
+  const containers = containersOf(selections);
+  await actOnEach(containers.filter(needsStart), 'start', context, (container) => startContainer(container, engine));
+  await settleAll(containers.map((container) => awaitReplica(container, context)));
+  if (!(await isAgentRunning(context))) observer.warn(NO_AGENT_WARNING);
+  return toResult(selections);
+}
+
+/** Skips the containers of a killed rollout that are not running, and warns about them. */
+function withoutRollouts(selections: readonly Selection[], { observer }: DeploymentContext): Selection[] {
+  return selections.map((selection) => {
+    const { name, service, containers, facts } = selection;
+    const isHeld = (container: ContainerDetails): boolean => !isUp(container) && belongsToRollout(container, facts);
+    const held = containers.filter(isHeld);
+    const others = containers.filter((container) => !isHeld(container));
+    if (held.length > 0 && !others.some(needsStart)) throw unfinishedRolloutError(`"${name}" was not started`, service);
+    const skips = held.map((container) => ({ container: container.name, cause: BEING_REPLACED }));
+    for (const skip of skips) observer.warn(describeSkip(skip));
+    return { ...selection, containers: others, skipped: [...skips, ...selection.skipped] };
+  });
+}
+
+function toResult(selections: readonly Selection[]): StartResult {
+  const containers = containersOf(selections);
+  const drainedIds = selections.flatMap(({ facts }) => listLastingDrains(containers, facts.marks));
+  return {
+    changed: containers.some(needsStart),
+    containers: containers.map((container) => ({
+      name: container.name,
+      action: needsStart(container) ? 'started' : 'unchanged',
+      drained: drainedIds.includes(container.id),
+    })),
+    skipped: selections.flatMap(({ skipped }) => skipped),
+  };
+}
