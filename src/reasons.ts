@@ -103,7 +103,7 @@ type DataReason =
   | 'out-of-memory'
   | 'no-key';
 type TreeReason = 'no-quota' | 'nested-quota' | 'invalid-quota' | 'invalid-folder';
-type RegistryReason = 'not-registered';
+type RegistryReason = 'not-registered' | 'superseded';
 type DeliveryReason = 'failed-with-file' | 'gone' | 'no-agent' | 'unfinished-rollout' | 'unwell';
 /** A command has stopped, because it may no longer hold the lease for its changes. */
 type LeaseReason = 'lease-lost';

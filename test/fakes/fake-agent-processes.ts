@@ -14,13 +14,17 @@ export class FakeAgentProcesses implements AgentProcesses {
   readonly running = new Set<number>();
   /** Returns the report of each new agent. */
   onStart = async (): Promise<StartReport | undefined> => ({ status: 'leading', warnings: [] });
+  /** The variables and the flags of each new agent. */
+  readonly started: { readonly env: NodeJS.ProcessEnv; readonly argv: readonly string[] }[] = [];
+  isMainProcess = (): boolean => false;
   #lastPid = 100;
 
   async spawn(env: NodeJS.ProcessEnv): Promise<SpawnedAgent> {
     this.#lastPid += 1;
     this.running.add(this.#lastPid);
     const store = new AgentStore(env, this);
-    const start = async ({ stateFile }: StartRequest): Promise<StartReport | undefined> => {
+    const start = async ({ stateFile, argv }: StartRequest): Promise<StartReport | undefined> => {
+      this.started.push({ env, argv });
       const report = await this.onStart();
       const agent = await store.read(stateFile);
       if (agent && report && report.status !== 'failed') await store.write({ ...agent, status: report.status });

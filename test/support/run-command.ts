@@ -33,7 +33,7 @@ export interface RunWorld {
 export interface RunOptions {
   /** Variables to add to a clean environment. */
   readonly env?: Readonly<Record<string, string>>;
-  /** The processes of detached agents. Default: a new fake. */
+  /** The processes of detached agents. Default: a new fake, with which no command starts an agent by itself. */
   readonly agents?: FakeAgentProcesses;
   /** The system that the command believes it runs on. Default: this one. */
   readonly platform?: NodeJS.Platform;
@@ -221,7 +221,8 @@ export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
       return session;
     },
     ...(answer && { promptConsent: async (question) => answer(question) }),
-    loadAgentProcesses: async () => options.agents ?? new FakeAgentProcesses(),
+    loadAgentProcesses: async () =>
+      options.agents ?? Object.assign(new FakeAgentProcesses(), { isMainProcess: () => true }),
     startWatchdog: async () => (world instanceof Error ? undefined : world.watchdog) ?? new FakeWatchdog(),
   };
   const sessionStates = () => opened.map(({ state }) => state);

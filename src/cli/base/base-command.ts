@@ -10,6 +10,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { Lazy } from '../../runtime/async/lazy.js';
 import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
+import type { AgentHost } from '../agent/agent-host.js';
 import type { Failure } from '../failure.js';
 import { explainFlags } from '../flags/common/explained.js';
 import { isAbsence, USE_MISSING_OK, type Absence } from '../flags/common/missing-ok.js';
@@ -212,6 +213,14 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
 
   get #engineOfFlags(): EndpointOptions {
     return engineChoice(this.input, this.invocation.isExplicit);
+  }
+
+  /** What `cli/agent/` needs to start an agent for this command. */
+  protected get agentHost(): AgentHost {
+    const { context, targets, output, isDryRun } = this;
+    const engineOptions = engineOfRemote(targets.selection.remote) ?? this.#engineOfFlags;
+    const isDeclined = this.input['no-agent'] === true;
+    return { context, targets, output, isDryRun, engineOptions, isDeclined, signal: this.interruption() };
   }
 
   /** Both sides share the engine, unless one of them is a remote that has its own. */

@@ -1,5 +1,5 @@
 /** The base class of the `cluster` commands: selects the ensemble and shows progress. */
-import { explicitName } from '../../cluster/index.js';
+import { APP_LABEL, explicitName } from '../../cluster/index.js';
 import type { UpContext } from '../../cluster/index.js';
 import type { ActionContext } from '../../action-context.js';
 import { ZkdError } from '../../errors.js';
@@ -93,6 +93,23 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
       this.output.printInfo(`Using ${fullTargetName}`);
     this.#hasNamedEngine = true;
     return { engine, probe: this.context.queryServer, observer, signal };
+  }
+
+  /**
+   * Runs `work`, which starts the ensemble, and then starts an agent if its services need one. The search for services
+   * runs beside `work`, so an ensemble without any takes no longer. The command needs `noAgentFlag`.
+   */
+  protected async withServiceAgents<T>(name: string, work: () => Promise<T>): Promise<T> {
+    if (this.isDryRun) return work();
+    const engine = await this.engine();
+    const listing = engine
+      .listContainers({ [APP_LABEL.run]: true, [APP_LABEL.cluster]: name })
+      .catch(ignoreError('The work reports an engine that does not respond', { fallback: [] }));
+    const result = await work();
+    if ((await listing).length === 0) return result;
+    const { ensureServiceAgents } = await import('../agent/index.js');
+    await ensureServiceAgents(name, this.agentHost);
+    return result;
   }
 
   /** Returns the context for actions that may have to ask the user for confirmation. */

@@ -7,11 +7,13 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 import {
   explainUnregistered,
   viewEngine,
+  type AgentPresence,
   type EngineView,
   type Explanation,
   type UnregisteredQuery,
 } from '../../services/registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import type { AgentNeed } from '../agent/agent-host.js';
 import { describeUnregistered, summarizeUnregistered } from '../render/unregistered.js';
 import { NO_EXPLANATION, type RegistryListing } from '../shared/registry-listing.js';
 import { SessionIdentity } from '../target/registry-identity.js';
@@ -34,6 +36,22 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
       },
     });
     return this.#identity;
+  }
+
+  /**
+   * Starts an agent if the target is a managed ensemble without one, or else says that none is running. Returns the
+   * agent that it has found. The command needs `noAgentFlag`.
+   */
+  protected async ensureAgent(need: AgentNeed): Promise<AgentPresence | undefined> {
+    const [{ ensureAgent }, target, engine] = await Promise.all([
+      import('../agent/index.js'),
+      this.targets.first(),
+      this.engine(),
+    ]);
+    const { cluster } = await this.identity.read(engine);
+    const latest = this.sessions.first?.session;
+    const session = latest?.state === 'connected' ? latest : undefined;
+    return ensureAgent({ ...need, target, cluster, session }, this.agentHost);
   }
 
   /** Reads the containers of the engine. If the engine is unavailable, warns once and returns undefined. */

@@ -21,8 +21,5 @@ export function summarizeUnregistered(unregistered: readonly Unregistered[]): st
   const names = new Set(unregistered.filter(({ skipped }) => skipped).map(({ container }) => container));
   if (names.size === 0) return warnings;
   const count = formatCount(names.size, 'container');
-  return [
-    ...warnings,
-    `Skipped ${count} that another ZooKeeper owns or the agent's filter excludes. Use --json to see which`,
-  ];
+  return [...warnings, `Skipped ${count} that the agent's filter excludes. Use --json to see which`];
 }

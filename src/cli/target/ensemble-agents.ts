@@ -20,8 +20,13 @@ export async function findEnsembleAgents(name: string, engine: Engine, store: Ag
 
 /** Stops the agent of a removed ensemble, and returns the message. It would exit by itself, but after the command. */
 export async function stopOrphanedAgent(agent: DetachedAgent, processes: AgentProcesses): Promise<string> {
+  await stopWithoutRelease(agent, processes);
+  return `The detached agent (process ${agent.pid}) has exited, because its ensemble was removed`;
+}
+
+/** Stops an agent that may have lost its servers. */
+export async function stopWithoutRelease(agent: DetachedAgent, processes: AgentProcesses): Promise<void> {
   await waitAtMost(CLEAN_EXIT_TIMEOUT_MS, processes.stop(agent));
   // A second signal ends the agent's attempts to release its records on servers that no longer exist.
   if (processes.isRunning(agent)) await processes.stop(agent);
-  return `The detached agent (process ${agent.pid}) has exited, because its ensemble was removed`;
 }

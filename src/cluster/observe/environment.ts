@@ -102,6 +102,7 @@ interface InternalAccess {
   readonly network: string;
   readonly connect: string;
   readonly id: string;
+  readonly isOnSwarm: boolean;
   /** Reads the CA that verifies every member, even during a rotation. Returns undefined if there are no keys. */
   readonly readCaCertificate: () => Promise<string | undefined>;
 }
@@ -114,12 +115,12 @@ export async function readInternalAccess(engine: Engine, name: string): Promise<
   const observed = await observe(engine, name);
   if (!observed.record) throw noSuchEnsemble(name);
   const { network, internalConnect } = describeAddresses(observed, engine.endpoint);
-  const { ensemble: id, security } = observed.record;
+  const { ensemble: id, security, settings } = observed.record;
   const readCaCertificate = async (): Promise<string | undefined> => {
     const keys = await loadKeys(engine, observed);
     return keys && trustedCaCertificate(keys, security);
   };
-  return { network, connect: internalConnect, id, readCaCertificate };
+  return { network, connect: internalConnect, id, isOnSwarm: Boolean(settings.swarm), readCaCertificate };
 }
 
 export const ENVIRONMENT_FORMATS = ['shell', 'dotenv', 'json', 'github'] as const;

@@ -5,6 +5,7 @@ import { membersFlag } from '../../cli/flags/cluster/member.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
+import { noAgentFlag } from '../../cli/flags/services/agent.js';
 import { renderActions } from '../../cli/render/actions.js';
 import { startMembers, type ActionResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -24,14 +25,21 @@ export default class ClusterStart extends ClusterCommand<ActionResult> {
     },
   ];
   static override args = clusterArgument;
-  static override flags = { ...membersFlag, ...waitFlag, ...timeoutFlag({ default: '60s' }), ...advanced(verboseFlag) };
+  static override flags = {
+    ...membersFlag,
+    ...waitFlag,
+    ...timeoutFlag({ default: '60s' }),
+    ...advanced(verboseFlag),
+    ...noAgentFlag,
+  };
 
   async run(): Promise<ActionResult> {
     const parsed = await this.parse(ClusterStart);
     const name = await this.clusterName(parsed);
     const context = await this.actionContext();
     const { member, wait, timeout } = parsed.flags;
-    const result = await startMembers({ name, members: repeatedValues(member), wait, timeoutMs: timeout }, context);
+    const request = { name, members: repeatedValues(member), wait, timeoutMs: timeout };
+    const result = await this.withServiceAgents(name, () => startMembers(request, context));
     this.output.print(renderActions(result, 'start', this.output.style.stdout));
     this.output.suggestNext(cmd`zkd cluster status ${name}`);
     return result;

@@ -3,6 +3,7 @@ import { UpCommand } from '../../cli/base/up-command.js';
 import { upFlags } from '../../cli/flags/cluster/up.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { fromMemberFlag } from '../../cli/flags/cluster/member.js';
+import { noAgentFlag } from '../../cli/flags/services/agent.js';
 import { upSettingFlags } from '../../cli/flags/cluster/settings.js';
 import { adoptAndBringUp, bringUp } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -51,13 +52,15 @@ Defaults apply only to a new ensemble. In an existing one, a setting that you om
         summary: 'Accept an image with an older minor release. A backup is written to the current folder first.',
       }),
     }),
+    ...noAgentFlag,
   };
 
   async run(): Promise<GuardedUpResult> {
     const { args, flags } = await this.parse(ClusterUp);
     const request = await this.buildRequest({ mode: 'up', args, flags });
     const up = flags['adopt-volumes'] ? adoptAndBringUp : bringUp;
-    const result = await withDowngradeBackup(up, request, await this.contextWithPlan(request), '.');
+    const context = await this.contextWithPlan(request);
+    const result = await this.withServiceAgents(request.name, () => withDowngradeBackup(up, request, context, '.'));
     await this.printResult(request, result);
     return result;
   }

@@ -4,6 +4,7 @@ import { advanced } from '../../cli/flags/common/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { deliveryFlags, deliveryRulesOf } from '../../cli/flags/config/delivery.js';
 import { prefixesArgument } from '../../cli/flags/config/keys.js';
+import { noAgentFlag } from '../../cli/flags/services/agent.js';
 import { registryFlag } from '../../cli/flags/services/registry.js';
 import { settleFlag } from '../../cli/flags/common/settle.js';
 import { readSyncInput, type SelectedDelivery } from '../../cli/input/sync-deliveries.js';
@@ -98,6 +99,7 @@ Containers are updated one at a time, and each must be healthy again before the 
       ...registryFlag,
       ...protectionYesFlag,
     }),
+    ...noAgentFlag,
   };
 
   #delivering: Promise<unknown> | undefined;
@@ -113,6 +115,9 @@ Containers are updated one at a time, and each must be healthy again before the 
       const warning = await describeLoneProfile(this.sessions.openSession, flags.root, prefixes);
       if (warning !== undefined) this.output.printWarning(warning);
       const deliveries = await findDeliveries((work) => this.#lookUp(flags, work));
+      // A container that is named as a target may have no service. The delivery says if it needs an agent.
+      const need = { root: flags.registry, reportsAbsence: flags.service === undefined };
+      if (deliveries.some(({ after }) => after.kind === 'restart')) await this.ensureAgent(need);
       return this.#sync(flags, deliveries).catch((error: unknown) => {
         this.#printSkips();
         throw this.#withSkips(error);

@@ -1,4 +1,6 @@
 import { boolean, option, string } from '@oclif/core/flags';
+import { withBriefSession } from '../../cli/agent/brief-session.js';
+import { findLocalAgents } from '../../cli/agent/local-agents.js';
 import { setExitCode } from '../../cli/exit-code.js';
 import { findRegistryBalancers, runAgentWithBalancers } from '../../services/balancer/index.js';
 import { addressFlags, preferredNetworkFlag, recordFlags, rootFlag } from '../../cli/flags/services/registry.js';
@@ -12,12 +14,14 @@ import { PLAIN_STYLE } from '../../cli/terminal/style.js';
 import { isInterruption, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import {
+  findAgent,
   parseFilterTerm,
   planRegisterOnce,
   previewAgent,
   toFilter,
   type AgentContext,
   type AgentLogEntry,
+  type AgentPresence,
   type AgentRules,
   type RegisterOnceResult,
 } from '../../services/registry/index.js';
@@ -27,12 +31,14 @@ import type { InferredFlags } from '@oclif/core/interfaces';
 import type { Failure } from '../../cli/failure.js';
 import { rejectOnWindows } from '../../cli/native-windows.js';
 import { readAgentScope, selectAgentsToStop } from '../../cli/target/agent-scope.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { digest } from '../../runtime/digest.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import {
   AgentStore,
   enterBackground,
   startDetachedAgent,
+  type DetachedAgent,
   type DetachResult,
 } from '../../services/registry/detached/index.js';
 import { ENGINE_FLAGS, TARGET_FLAGS } from '../../cli/flags/target/names.js';
@@ -44,6 +50,8 @@ interface PassResult extends RegisterOnceResult {
 interface AgentStopResult {
   readonly changed: boolean;
   readonly stopped: readonly Pick<DetachResult, 'pid' | 'logFile'>[];
+  /** The agent that keeps running, if there was none to stop. It is another user's, or is not a detached one. */
+  readonly otherAgent?: string;
   readonly dryRun: boolean;
 }
 
@@ -66,6 +74,8 @@ function digestFlags(flags: AgentFlags): Record<string, string> {
   const compared = Object.entries(values).filter(([name, value]) => Boolean(value) && !UNCOMPARED_FLAGS.has(name));
   return Object.fromEntries(compared.map(([name, value]) => [name, digest(value)]));
 }
+
+const isOrdinary = (error: unknown): boolean => !isInterruption(error);
 
 type AgentFlags = InferredFlags<typeof ContainersAgent.flags>;
 
@@ -109,7 +119,7 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
       summary: 'Continue in the background after the first registration pass.',
       exclusive: ['once', 'stop'],
     }),
-    stop: boolean({ summary: 'Stop the agent that --detach has started.', exclusive: ['once'] }),
+    stop: boolean({ summary: 'Stop the agent that --detach or another command has started.', exclusive: ['once'] }),
     ...addressFlags,
     once: boolean({ summary: 'Write persistent records once, and exit.' }),
     ...dryRunFlag,
@@ -185,6 +195,9 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
         open: this.sessions.openSession,
         identify: () => this.identity.read(engine),
         log: (entry) => this.#printEntry(entry),
+        onKeep: () => {
+          this.sessions.staysOpen = true;
+        },
       };
       const context = background ? await enterBackground(background, await this.#openStore(), base) : base;
       await runAgentWithBalancers(rules, context, {
@@ -216,6 +229,7 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
       findServers: async () => (await this.sessions.connection()).servers,
       warn: (text) => this.output.printWarning(text),
     });
+    await this.#stopReplacedAgents(flags.root);
     this.output.summarize(renderDetached(result));
     this.output.print(`Log: ${result.logFile}`);
     return result;
@@ -223,9 +237,10 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
 
   async #stop({ root }: AgentFlags): Promise<AgentStopResult> {
     const store = await this.#openStore();
-    const agents = await selectAgentsToStop(await store.listRunning(), this.targets, root);
-    if (agents.length === 0)
-      this.output.printInfo(this.output.withTarget(`Nothing to do: no detached agent is running for ${root}`));
+    const selected = await selectAgentsToStop(await store.listRunning(), this.targets, root);
+    // An automatic agent has the name of its ensemble, even if a command has reached that through a remote.
+    const agents = selected.length > 0 ? selected : await this.#findAutomaticAgents(root, store);
+    const otherAgent = agents.length === 0 ? await this.#reportNothingToStop(root) : undefined;
     for (const agent of agents) {
       await this.execute({
         steps: [`stop the agent (process ${agent.pid})`],
@@ -235,15 +250,54 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
       if (!this.isDryRun) this.output.summarize(`Stopped the agent, process ${agent.pid}`);
     }
     const stopped = agents.map(({ pid, logFile }) => ({ pid, logFile }));
-    return { changed: stopped.length > 0, stopped, dryRun: this.isDryRun };
+    return { changed: stopped.length > 0, stopped, otherAgent, dryRun: this.isDryRun };
+  }
+
+  /** Returns the agent that ZooKeeper knows, if there is one. */
+  async #reportNothingToStop(root: string): Promise<string | undefined> {
+    const lookUp = async (): Promise<AgentPresence> => {
+      const [target, { id }] = await Promise.all([
+        this.targets.first(),
+        this.engine().then((engine) => engine.identify()),
+      ]);
+      return withBriefSession(target, this.agentHost, (session) => findAgent(session, id, root));
+    };
+    const agent = await lookUp().catch(ignoreError('--stop also works without ZooKeeper', { only: isOrdinary }));
+    if (agent?.state !== 'running') {
+      const finding = agent?.state === 'absent' ? 'no agent is running' : 'you have no detached agent';
+      this.output.printInfo(this.output.withTarget(`Nothing to do: ${finding} for ${root}`));
+      return undefined;
+    }
+    const finding = `The agent for ${root} (${agent.description}) was not stopped, because it is not one of your detached agents`;
+    this.output.printWarning(`${this.output.withTarget(finding)}. Stop it where it was started, and as the same user`);
+    return agent.description;
+  }
+
+  async #findAutomaticAgents(root: string, store: AgentStore): Promise<DetachedAgent[]> {
+    const find = async (): Promise<DetachedAgent[]> => {
+      if (!(await store.listRunning()).some(({ isAutomatic }) => isAutomatic)) return [];
+      const engine = await this.engine();
+      const { cluster } = await this.identity.read(engine);
+      if (cluster === undefined) return [];
+      const agents = await findLocalAgents({ cluster, root, chroot: this.targets.selection.chroot }, engine, store);
+      return agents.filter(({ isAutomatic }) => isAutomatic);
+    };
+    return find().catch(ignoreError('The target is no managed ensemble', { only: isOrdinary, fallback: [] }));
+  }
+
+  /** An automatic agent leaves by itself when it is replaced. This waits for its exit, and ends one that is stuck. */
+  async #stopReplacedAgents(root: string): Promise<void> {
+    const store = await this.#openStore();
+    for (const agent of await this.#findAutomaticAgents(root, store)) await store.processes.stop(agent);
   }
 
   async #runOnce(rules: AgentRules): Promise<PassResult> {
-    const result = await this.sessions.run(async (session) => {
+    const result = await this.sessions.run(async (session, signal) => {
       const engine = await this.engine();
       const identity = await this.identity.read(engine);
-      return this.execute(await planRegisterOnce({ ...rules, ...identity }, engine, session));
+      return this.execute(await planRegisterOnce({ ...rules, ...identity }, engine, session, signal));
     });
+    if (!this.isDryRun) await this.#stopReplacedAgents(rules.root);
     if (result.problems.length > 0) setExitCode('partial');
     return this.#printResult(result);
   }

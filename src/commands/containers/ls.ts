@@ -69,7 +69,7 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     const view = registrationList(this.output.style.stdout, new Date());
     await this.output.printList(rows, result, view, flags.output);
     this.output.explainIfEmpty(rows, describeEmptyRegistry(listing, query, tags));
-    if (listing.agent === 'absent' && rows.length > containers.length)
+    if (listing.agent === 'absent' && rows.length > 0 && unregistered.length > 0)
       this.output.suggestNext(startAgentCommand(listing.filter));
     return result;
   }
@@ -116,21 +116,20 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
   async #listRecords(session: ZooKeeperSession, listing: RegistryListing, query: RegistryQuery): Promise<Rows> {
     const rows = listing.registrations;
     if (rows.length === 0) return { ...(await this.reportUnregistered(session, listing, query)), rows };
-    const unregistered = await this.#findEvidentlyUnregistered(session, listing, query);
-    return { ...NO_EXPLANATION, rows, unregistered };
+    return { ...(await this.#findEvidentlyUnregistered(session, listing, query)), rows };
   }
 
   async #findEvidentlyUnregistered(
     session: ZooKeeperSession,
     { view, registrations, denied }: RegistryListing,
     query: RegistryQuery,
-  ): Promise<readonly Unregistered[]> {
-    if (!view || denied.length > 0) return [];
+  ): Promise<Explanation> {
+    if (!view || denied.length > 0) return NO_EXPLANATION;
     const target = await this.targets.first();
     const cluster = target.kind === 'ensemble' ? target.cluster : this.targets.selection.cluster;
-    const unregistered = await listEvidentlyUnregistered(session, { view, registrations }, { ...query, cluster });
-    for (const warning of describeUnregistered(unregistered)) this.output.printWarningOnce(warning);
-    return unregistered;
+    const explanation = await listEvidentlyUnregistered(session, { view, registrations }, { ...query, cluster });
+    for (const warning of describeUnregistered(explanation.unregistered)) this.output.printWarningOnce(warning);
+    return explanation;
   }
 }
 

@@ -1,5 +1,6 @@
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { noAgentFlag } from '../../cli/flags/services/agent.js';
 import { replicasArgument } from '../../cli/flags/services/registry.js';
 import { replaceFlags } from '../../cli/flags/services/replace.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -27,11 +28,13 @@ Containers that have crashed are started first. Those that were stopped or kille
     'stop-timeout': replaceFlags['stop-timeout'],
     ...DeploymentCommand.flags,
     ...protectionYesFlag,
+    ...noAgentFlag,
   };
 
   async run(): Promise<ContainersRestartResult> {
     const { args, flags } = await this.parse(ContainersRestart);
     const context = { ...(await this.deploymentContext()), stopTimeoutMs: flags['stop-timeout'] };
+    await this.ensureAgent({ root: flags.root });
     const result = await this.execute(await planRestart(args.service, context));
     this.#printResult(result);
     return { ...result, dryRun: this.isDryRun };

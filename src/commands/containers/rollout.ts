@@ -1,6 +1,7 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
+import { noAgentFlag } from '../../cli/flags/services/agent.js';
 import { changeFlags, settingChanges } from '../../cli/flags/services/app.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
@@ -29,7 +30,7 @@ export default class ContainersRollout extends DeploymentCommand<ContainersRollo
   static override changes = true;
   static override summary = 'Update or repair a service with no downtime.';
   static override usage = 'containers rollout SERVICE [-- COMMAND...]';
-  static override description = `Replaces the containers of "zkd containers run" one at a time, and drains each old one when its replacement is ready. If a new container fails, the rollout stops and the old ones keep serving. An agent must be running.
+  static override description = `Replaces the containers of "zkd containers run" one at a time, and drains each old one when its replacement is ready. If a new container fails, the rollout stops and the old ones keep serving. It needs an agent, which zkd starts for a managed ensemble.
 Settings that you omit keep their values, and a new command follows "--". The only replica that writes to a volume is stopped before its replacement starts. So is a replica with data in an anonymous volume, which its replacement gets.`;
   static override examples = [
     { description: 'Deploy a new image', command: '<%= config.bin %> containers rollout web --image nginx:1.28' },
@@ -58,6 +59,7 @@ Settings that you omit keep their values, and a new command follows "--". The on
       pull: withoutVariable(pullFlag.pull),
       ...protectionYesFlag,
     }),
+    ...noAgentFlag,
   };
 
   async run(): Promise<ContainersRolloutResult> {
@@ -87,7 +89,9 @@ Settings that you omit keep their values, and a new command follows "--". The on
     const onLastRollout = (state: LastRollout): void => {
       idleUndoReason = IDLE_UNDO_REASONS[state];
     };
-    const result = await this.execute(await planRollout({ ...request, onLastRollout }, await this.deploymentContext()));
+    const context = await this.deploymentContext();
+    await this.ensureAgent({ root: flags.root, reportsAbsence: !this.isDryRun });
+    const result = await this.execute(await planRollout({ ...request, onLastRollout }, context));
     const settings = isUpdate ? 'the new settings' : 'the current settings';
     const subject = undo ? 'the previous settings' : (image ?? settings);
     const outcome = `${this.isDryRun ? 'would roll out' : 'rolled out'} ${subject}`;

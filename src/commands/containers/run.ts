@@ -9,6 +9,7 @@ import {
   type AppFlagValues,
 } from '../../cli/flags/services/app.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
+import { noAgentFlag } from '../../cli/flags/services/agent.js';
 import { containerFlags } from '../../cli/flags/services/container.js';
 import { engineChoice, engineOfRemote, type EngineFlagValues } from '../../cli/flags/target/engine.js';
 import { derivedServiceFlags, rootFlag } from '../../cli/flags/services/registry.js';
@@ -32,22 +33,21 @@ import { writeAndWait } from '../../cli/terminal/write-and-wait.js';
 import { preferEnsembleOnNetwork } from '../../cli/target/service-target.js';
 import type { Engine } from '../../engine/index.js';
 import type { PullPolicy } from '../../engine/images/index.js';
-import { isInterruption, ZkdError } from '../../errors.js';
+import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import {
   awaitStable,
-  checkAgent,
   checkRun,
   CONNECT_VARIABLE,
   createJobName,
   deriveServiceName,
+  describeExclusions,
   fullNetworkName,
   parseIdentity,
   planContainers,
   resolveOnNetwork,
   servicePath,
   springPayloadWarning,
-  type AgentCheck,
   type AppWithoutPort,
   type Job,
   type RunPreview,
@@ -58,7 +58,6 @@ import { loadJobs } from '../../services/recipes/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { ignoreError } from '../../runtime/ignore-error.js';
 import { isLoopback } from '../../runtime/loopback.js';
 import { step } from '../../runtime/step-observer.js';
 import { formatCount } from '../../runtime/text/plural.js';
@@ -93,9 +92,6 @@ interface ContainersRunJob {
 
 type ContainersRunDocument = ContainersRunResult | ContainersRunDryRun | ContainersRunJob;
 
-/** How long a command without `--wait` tries to find the agent. */
-const AGENT_TIMEOUT_MS = 1000;
-
 export default class ContainersRun extends RegistryCommand<ContainersRunDocument> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
@@ -113,7 +109,7 @@ export default class ContainersRun extends RegistryCommand<ContainersRunDocument
   static override changes = true;
   static override summary = "Start containers of a service, or run a job, on an ensemble's network.";
   static override usage = 'containers run IMAGE [-- COMMAND...]';
-  static override description = `The containers are named SERVICE-1, SERVICE-2 and so on. They get the connection string in ${CONNECT_VARIABLE}, and labels that make "zkd containers agent" register them. A command for the image goes last.
+  static override description = `The containers are named SERVICE-1, SERVICE-2 and so on. They get the connection string in ${CONNECT_VARIABLE}, and labels for the agent, which zkd starts for a managed ensemble. A command for the image goes last.
 Running the command again creates missing containers, and starts or reconnects existing ones. It replaces only those that a temporary ensemble has left behind. Use "zkd containers rollout" for changes. --rm runs a job, which gets no stdin.`;
   static override examples = [
     { description: 'Start the service nginx on port 80', command: '<%= config.bin %> containers run nginx:1.28' },
@@ -174,6 +170,7 @@ Running the command again creates missing containers, and starts or reconnects e
       ...protectionYesFlag,
       ...verboseFlag,
     }),
+    ...noAgentFlag,
   };
 
   protected override resolveFlags(flags: object): object {
@@ -212,16 +209,19 @@ Running the command again creates missing containers, and starts or reconnects e
       { engine, signal, pull: flags.pull, isDryRun: this.isDryRun, observer: await this.output.observer() },
     );
     const result = await this.execute(plan);
+    const reportsAbsence = flags.wait && !this.isDryRun;
+    const agent = await this.ensureAgent({ root: flags.root, network: target.network, reportsAbsence });
     if ('plan' in result) {
       this.output.summarize(`${desired.service}: ${result.plan.length > 0 ? 'would be changed' : 'nothing to do'}`);
       return { ...result, dryRun: true };
     }
     if (session) await this.#waitForRegistrations(session, engine, result, flags);
-    const agent = session ? undefined : await this.#checkAgent(engine, result, flags);
-    if (agent) this.#warnAboutAgent(agent, flags.root);
+    else
+      for (const warning of await describeExclusions(engine, agent, result.containers))
+        this.output.printWarning(warning);
     for (const { name, action } of result.containers)
       this.output.summarize(`${this.output.style.stdout.strong(name)}: ${action}`);
-    this.output.suggestNext(agent?.startCommand ?? cmd`zkd containers ls ${desired.service}`);
+    this.output.suggestNext(cmd`zkd containers ls ${desired.service}`);
     return { ...result, dryRun: false };
   }
 
@@ -267,27 +267,6 @@ Running the command again creates missing containers, and starts or reconnects e
     const { plan: steps, exitCode } = await this.execute(plan).finally(() => holder.closeWatchdogs());
     if (exitCode !== undefined) await childReport.exitAsChild({ source: 'child', code: exitCode });
     return { container: job.name, plan: steps, changed: true, dryRun: isDryRun };
-  }
-
-  /** This machine may not reach the addresses that the containers use, so a failure is ignored. */
-  async #checkAgent(engine: Engine, { containers }: RunResult, flags: TargetFlags): Promise<AgentCheck | undefined> {
-    const ids = containers.map(({ id }) => id);
-    const check = async (): Promise<AgentCheck> => {
-      const connection = await this.sessions.connection({ timeoutMs: AGENT_TIMEOUT_MS });
-      const { session } = await this.sessions.open(connection, { signal: this.interruption() });
-      return checkAgent(session, engine, flags.root, ids);
-    };
-    return check().catch(
-      ignoreError('The containers run without ZooKeeper', { only: (error) => !isInterruption(error) }),
-    );
-  }
-
-  #warnAboutAgent({ startCommand, exclusions }: AgentCheck, root: string): void {
-    for (const warning of exclusions) this.output.printWarning(warning);
-    if (!startCommand) return;
-    const finding = `No agent is running, so nothing will be registered in ${root}`;
-    // With --json, no next step is printed.
-    this.output.printWarning(this.output.isJson ? advice`${finding}. To start one: ${startCommand}` : finding);
   }
 
   async #waitForRegistrations(

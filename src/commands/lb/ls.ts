@@ -1,4 +1,5 @@
 import { listBalancers, type BalancerSummary } from '../../services/balancer/index.js';
+import { describeUnattendedBalancers } from '../../cli/agent/unattended-balancers.js';
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import { engineFlags } from '../../cli/flags/target/engine.js';
 import { outputFlag } from '../../cli/flags/common/output.js';
@@ -11,7 +12,7 @@ interface LsResult {
 
 export default class LbLs extends ZkdCommand<LsResult> {
   static override summary = 'List the load balancers on this engine.';
-  static override description = `Shows how many servers of each load balancer pass their health check, and how many connections are open. If HAProxy does not respond, the list shows why.`;
+  static override description = `Shows how many servers of each load balancer pass their health check, and how many connections are open. If HAProxy does not respond, the list shows why. It warns if the managed ensemble of a load balancer has no agent.`;
   static override examples = [
     { description: 'List all load balancers', command: '<%= config.bin %> lb ls' },
     { description: 'Also show networks, health checks and images', command: '<%= config.bin %> lb ls --output wide' },
@@ -20,7 +21,12 @@ export default class LbLs extends ZkdCommand<LsResult> {
 
   async run(): Promise<LsResult> {
     const { flags } = await this.parse(LbLs);
-    const balancers = await listBalancers(await this.engine(), ({ message }) => this.output.printWarning(message));
+    const engine = await this.engine();
+    const [balancers, warnings] = await Promise.all([
+      listBalancers(engine, ({ message }) => this.output.printWarning(message)),
+      describeUnattendedBalancers({ targets: this.targets, signal: this.interruption() }),
+    ]);
+    for (const warning of warnings) this.output.printWarning(warning);
     const style = this.output.style.stdout;
     await this.output.printList(balancers, { balancers }, balancerList(style), flags.output);
     this.output.explainIfEmpty(balancers, {

@@ -11,6 +11,7 @@ import {
   type UpPreview,
   type UpResult,
 } from '../../services/balancer/index.js';
+import { noAgentFlag } from '../../cli/flags/services/agent.js';
 import { balancerFlags, explicitBalancerSettings, readCertificate } from '../../cli/flags/services/balancer.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
@@ -108,6 +109,7 @@ Run the command again to change a setting; those that you omit keep their values
       ...protectionYesFlag,
       ...verboseFlag,
     }),
+    ...noAgentFlag,
   };
 
   async run(): Promise<LbUpResult | LbUpDryRun> {
@@ -142,6 +144,7 @@ Run the command again to change a setting; those that you omit keep their values
       pull: flags.pull,
       timeoutMs: flags.timeout,
     };
+    await this.ensureAgent({ root: flags.root, network });
     const plan = await planBalancer(options, {
       engine,
       session,

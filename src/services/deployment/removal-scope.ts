@@ -13,7 +13,7 @@ import {
   RUN_LABEL,
   withNeighbours,
 } from '../registry/index.js';
-import { explainSkip, inspectContainers, wasCreatedFor, type ServiceContainers } from './scope.js';
+import { explainSkip, inspectContainers, selectMentioned, wasCreatedFor, type ServiceContainers } from './scope.js';
 import type { Scope } from '../serving/index.js';
 
 const SWARM_SERVICE_LABEL = 'com.docker.swarm.service.name';
@@ -33,7 +33,8 @@ export async function findRemovable(service: string, engine: Engine, selected: S
   const scope = await withNeighbours(selected, engine, created);
   const own = created.filter((container) => isRemovable(container, scope));
   for (const container of own) rejectNewerFormat(container);
-  const elsewhere = created.filter((container) => !own.includes(container));
+  const others = created.filter((container) => !own.includes(container));
+  const elsewhere = selectMentioned(others, own, scope);
   const external = all.filter(
     ({ id, labels }) => labelledService(labels) === service && !created.some((container) => container.id === id),
   );

@@ -72,7 +72,7 @@ export async function replaceContainer(
   const { old, spec, runningNextId, order, verify } = replacement;
   const { engine } = context;
   await verify(undefined);
-  if (order === 'stop-first') await awaitAgent(context, (suggestions) => noAgentError(old.name, suggestions));
+  if (order === 'stop-first') await awaitAgent(old, context, (suggestions) => noAgentError(old.name, suggestions));
   const labels = { ...spec.labels, [REPLACES_LABEL]: old.name, [ORDER_LABEL]: order };
   const id = runningNextId ?? (await engine.createContainer({ ...spec, name: nextName(old.name), labels }));
   const next = await runUnderLease(engine, () => handOver(replacement, id, context)).catch(async (error: unknown) => {

@@ -43,7 +43,6 @@ interface RestartSchedule extends RestartOrder {
 export async function planRestart(name: string, context: RestartContext): Promise<ChangePlan<RestartResult>> {
   const planned = await buildSchedule(name, context);
   const needsAgent = await isAgentRunning(context);
-  if (!needsAgent) context.observer.warn('No agent is running, so no container is registered after its restart');
   const { service, containers, skipped, drainedIds } = planned;
   const toPreview = (container: ContainerDetails): RestartedContainer => ({
     name: container.name,

@@ -4,6 +4,7 @@ import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import {
   CONNECT_VARIABLE,
+  describeOtherOwner,
   DEFAULT_ROOT,
   listRegistrations,
   OWNER_LABEL,
@@ -58,15 +59,23 @@ export async function findServiceContainers(service: string, selected: ScopeCont
   const uncertain = created.length > 0 ? created.filter((container) => !isCertain(container)) : candidates;
   const registered = await selectRegistered(service, uncertain, context);
   const own = [...created.filter(isCertain), ...registered];
-  const skipped = all
-    .filter((container) => !own.includes(container))
-    .map((container) => explainSkip(container, context));
+  const others = all.filter((container) => !own.includes(container));
+  const skipped = selectMentioned(others, own, context).map((container) => explainSkip(container, context));
   if (own.length > 0) return { own, skipped };
   const message = await describeMissingService(service, selected.engine);
   throw new ZkdError('not-found', [message, ...skipped.map((line) => `  ${line}`)].join('\n'), {
     suggestions: [cmd`zkd containers ls`],
     details: { service },
   });
+}
+
+/** Leaves out the containers of other ZooKeepers, unless they explain why the service has none of its own. */
+export function selectMentioned(
+  skipped: readonly ContainerDetails[],
+  own: readonly ContainerDetails[],
+  scope: Scope,
+): ContainerDetails[] {
+  return skipped.filter((container) => own.length === 0 || describeOtherOwner(container, scope) === undefined);
 }
 
 /** Says that the service has no container in the scope. If it has none at all, names the services that exist. */

@@ -3,13 +3,13 @@ export { addressHolders, type AddressHolders } from './records/address-holders.j
 export { ADVERTISE_MODES } from './records/advertise.js';
 export { runAgent, type AgentContext, type AgentRules } from './agent/agent.js';
 export type { AgentLogEntry } from './agent/agent-log.js';
-export { findFilterMismatch, parseFilterTerm, toFilter } from './records/container-filter.js';
+export { findFilterMismatch, networkFilter, parseFilterTerm, toFilter } from './records/container-filter.js';
 export { describeLostNetwork } from './records/lost-network.js';
 export { classifyContainer, describeContainerState, hasStopped } from './records/container-state.js';
 export { isInstanceOf, listServices } from './records/container-services.js';
 export { awaitRegistered } from './run/await-registered.js';
 export { isNotReady } from './run/not-ready-error.js';
-export { checkAgent, type AgentCheck } from './run/check-agent.js';
+export { describeExclusions } from './run/check-agent.js';
 export { deriveServiceName } from './run/default-service.js';
 export { awaitStable, stabilityPeriodMs } from './run/await-stable.js';
 export { HealthWait, type HealthTimeout } from './run/health-wait.js';
@@ -22,7 +22,10 @@ export {
   hasClaimingAgent,
   readNetworkRules,
   startAgentCommand,
+  suggestFilter,
+  type AgentPresence,
 } from './agent/running-agent.js';
+export { removeAutomaticHolders } from './agent/automatic-lease.js';
 export {
   explainUnregistered,
   listEvidentlyUnregistered,

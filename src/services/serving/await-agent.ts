@@ -1,8 +1,16 @@
 /** Finds out whether an agent runs, without which no container gets back into service. */
+import type { ContainerSummary } from '../../engine/index.js';
 import type { ZkdError } from '../../errors.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
-import { agentLeasePath, describeAgentWait, findAgent, findLeaseHolder, startAgentCommand } from '../registry/index.js';
+import {
+  agentLeasePath,
+  describeAgentWait,
+  findAgent,
+  findLeaseHolder,
+  startAgentCommand,
+  suggestFilter,
+} from '../registry/index.js';
 import { POLL_INTERVAL_MS, type ServingContext } from './instance.js';
 
 export async function isAgentRunning({ engine, session, root }: ServingContext): Promise<boolean> {
@@ -12,12 +20,14 @@ export async function isAgentRunning({ engine, session, root }: ServingContext):
 
 /** Waits for an agent before a container is stopped. After the timeout, it rejects with the error of `toError`. */
 export async function awaitAgent(
+  container: ContainerSummary,
   context: ServingContext,
   toError: (suggestions: readonly Suggestion[]) => ZkdError,
 ): Promise<void> {
   const { engine, session, root, observer, signal, timeoutMs } = context;
   if (await isAgentRunning(context)) return;
-  const { filter } = await findAgent(session, (await engine.identify()).id, root);
+  const agent = await findAgent(session, (await engine.identify()).id, root);
+  const filter = suggestFilter(agent, [container]);
   observer.warn(describeAgentWait(filter));
   if (await waitUntil(() => isAgentRunning(context), { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
   throw toError([startAgentCommand(filter)]);

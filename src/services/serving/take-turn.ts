@@ -91,7 +91,7 @@ async function prepareDrain(
   if (!isBalanced && !needsAgent && registrations.length === 0) return undefined;
   const hasPersistentRecord = registrations.some(({ session }) => session === null);
   if (needsAgent || (isBalanced && !hasPersistentRecord))
-    await awaitAgent(context, (advice) => noAgentError(name, advice));
+    await awaitAgent(instance.container, context, (advice) => noAgentError(name, advice));
   await protectLastReplica(instance, context);
   if (isBalanced) await announceOutage(instance, context);
   return instance;

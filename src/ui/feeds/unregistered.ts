@@ -38,10 +38,11 @@ export class UnregisteredWarnings {
     for (const entry of unregistered) lookup.warn(describeMissingRecord(entry));
   }
 
-  #listEvident(listing: Listing, { session }: LookupContext): Promise<Unregistered[]> {
+  async #listEvident(listing: Listing, { session }: LookupContext): Promise<readonly Unregistered[]> {
     const { registry: root, managedCluster } = this.#ui;
     this.#lastSearch = undefined;
-    return listEvidentlyUnregistered(session, listing, { root, cluster: managedCluster?.name });
+    const query = { root, cluster: managedCluster?.name };
+    return (await listEvidentlyUnregistered(session, listing, query)).unregistered;
   }
 
   async #searchThoroughly(listing: Listing, { session, queryEngine }: LookupContext): Promise<readonly Unregistered[]> {

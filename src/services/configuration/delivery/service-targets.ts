@@ -27,7 +27,7 @@ export async function findServiceTargets(
   const query = { root, service: selector.service };
   const { registrations } = await listRegistrations(session, query, Promise.resolve(view));
   const candidateQuery = { ...query, registrations, states: CONTAINER_STATES };
-  const { instances, candidates, skipped: excluded } = await findCandidates(session, candidateQuery, local);
+  const { instances, candidates, skipped: excluded, foreign } = await findCandidates(session, candidateQuery, local);
   const registered = view.containers.filter(({ id }) => registrations.some(({ container }) => container?.id === id));
   const known = [...new Set([...instances, ...registered])];
   const unknown = view.containers.filter((container) => !known.includes(container));
@@ -45,11 +45,13 @@ export async function findServiceTargets(
     paused.includes(container) ||
     found.targets.some((target) => target.container === container.name) ||
     replaced.includes(container);
+  // The containers of other ZooKeepers only explain why nothing was found.
+  const needsMention = ({ id }: ContainerSummary): boolean => replicas.length === 0 || !foreign.has(id);
   const skips = [
     ...paused.map(describePaused),
     ...replaced.map((container) => describeReplaced(container, selector.service)),
     ...describeSkips(
-      known.filter((container) => !isAccountedFor(container)),
+      known.filter((container) => !isAccountedFor(container) && needsMention(container)),
       excluded,
     ),
     ...deregistered.map(({ name }) => ({

@@ -124,11 +124,13 @@ export class TargetTracker {
     const states = ['running', 'restarting', 'paused'] as const;
     const registrations = joinContainers(this.#registry?.instances ?? [], view);
     const query = { root: this.#registryRoot, service: selector.service, registrations, states };
-    const { instances, candidates: all, skipped } = await findCandidates(session, query, local);
+    const { instances, candidates: all, skipped, foreign } = await findCandidates(session, query, local);
     await this.gate?.close(session, view, instances);
     const found = all.filter(({ state }) => state !== 'paused');
-    const excluded = view.containers.filter(({ id, state }) => state === 'running' && skipped.has(id));
-    const paused = instances.filter(({ state }) => state === 'paused');
+    const excluded = view.containers.filter(
+      ({ id, state }) => state === 'running' && skipped.has(id) && !foreign.has(id),
+    );
+    const paused = instances.filter(({ id, state }) => state === 'paused' && !foreign.has(id));
     this.#onSkip?.(describeSkips([...excluded, ...paused], skipped));
     const isKnown = (id: string): boolean =>
       found.length > 0 || registrations.some(({ container }) => container?.id === id);

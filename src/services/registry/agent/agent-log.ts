@@ -81,6 +81,18 @@ export class AgentLog {
       this.#write({ level: 'warning', event: 'problem', message: `${name}: ${text}`, container: name });
   }
 
+  /** Reports once that a container is left to another ZooKeeper. That is normal on a shared engine. */
+  reportSkip(containerId: string, name: string, note: string): void {
+    const reported = this.#reportedNotes.get(containerId) ?? [];
+    if (reported.includes(note)) return;
+    this.#reportedNotes.set(containerId, [...reported, note]);
+    this.#write({ level: 'info', event: 'problem', message: `${name}: ${note}`, container: name });
+  }
+
+  reportGivingWay(cause: unknown): void {
+    this.#write({ level: 'info', event: 'session', message: `${messageOf(cause)}; stopping` });
+  }
+
   reportSessionEnd(error: unknown): void {
     this.#write({ level: 'warning', event: 'session', message: `${messageOf(error)}; opening a new session` });
   }

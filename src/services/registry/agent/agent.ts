@@ -7,6 +7,7 @@ import type { ContainerDetails, Engine, EngineIdentity } from '../../../engine/i
 import { hasReason, ZkdError } from '../../../errors.js';
 import { retryUntilAborted } from '../../../runtime/async/retry-during-outage.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
+import type { ProcessIdentity } from '../../../runtime/process/process-info.js';
 import { holdNode } from '../../../znodes/index.js';
 import { type Watch, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { watchMarks, type Marks } from '../records/marks.js';
@@ -15,7 +16,8 @@ import { AgentLog, type AgentLogEntry } from './agent-log.js';
 import { ContainerObserver, STOP_GRACE_MS } from './container-observer.js';
 import { followEngine } from './follow-engine.js';
 import { readAgentRecords, RecordReconciler, type RecordChange } from './record-reconciler.js';
-import { agentLeasePath, acquireLease } from './leader-lease.js';
+import { acquireAutomaticLease, isAutomaticHolder, rejectOnSuccessor } from './automatic-lease.js';
+import { agentLeasePath, acquireLease, type LeaderLease } from './leader-lease.js';
 import { describeOtherFilter, findAgent, leaseDetailsOf } from './running-agent.js';
 import { createStoredRules, writeStoredRules } from './stored-rules.js';
 import { desiredRecords, type RegistrationRules, type DesiredRecords } from '../records/desired-records.js';
@@ -44,11 +46,16 @@ export interface AgentContext {
    * the first call ends the agent, because somebody is waiting for the outcome.
    */
   readonly onReady?: (status: 'leading' | 'standing-by') => void;
+  /** Present if a command has started this agent by itself. It then stores no rules, and gives way to any other. */
+  readonly automatic?: Pick<ProcessIdentity, 'startedAt'>;
+  /** Called if the agent exits with an open session, which keeps its records. */
+  readonly onKeep?: () => void;
 }
 
 /**
  * Runs the agent until the signal aborts, and then removes or keeps the records according to `onExit`. Rejects if the
- * engine or ZooKeeper is unreachable at the start. During later outages it waits.
+ * engine or ZooKeeper is unreachable at the start. During later outages it waits. An automatic agent also returns when
+ * another agent replaces it.
  */
 export async function runAgent(rules: AgentRules, context: AgentContext): Promise<void> {
   const agent = new Agent(rules, context, await context.engine.identify());
@@ -143,7 +150,8 @@ class Agent {
       try {
         await this.#lead(session);
       } catch (error) {
-        if (signal.aborted) return this.#shutDown(session);
+        if (signal.aborted) return this.#shutDown(session, this.#rules.onExit === 'keep');
+        if (hasReason(error, 'superseded')) return this.#giveWay(session, error);
         if (!isSessionFailure(error) || this.#isStartAwaited) throw error;
         this.#log.reportSessionEnd(error);
       }
@@ -169,18 +177,16 @@ class Agent {
    * is lost.
    */
   async #lead(session: ZooKeeperSession): Promise<never> {
-    const { signal } = this.#context;
+    const { signal, automatic } = this.#context;
     this.#registry = await unlessAborted(Promise.resolve(this.#context.identify?.()), signal);
     const rules = this.#rules;
     const { id: engineId, name } = this.#identity;
     const leasePath = agentLeasePath(engineId, rules.root);
-    const onWait = (leader: string): Promise<void> => unlessAborted(this.#standBy(session, leader), signal);
-    await unlessAborted(createStoredRules(session, leasePath, rules), signal);
-    const { path } = await acquireLease(session, leasePath, signal, onWait, { details: leaseDetailsOf(rules) });
-    this.#leaseNode = path;
+    const lease = await this.#acquireLease(session, leasePath);
+    this.#leaseNode = lease.path;
     this.#areLeftoversCleared = false;
     this.#isConnected = true;
-    const warnings = await unlessAborted(writeStoredRules(session, leasePath, rules), signal);
+    const warnings = automatic ? [] : await unlessAborted(writeStoredRules(session, leasePath, rules), signal);
     for (const warning of warnings) this.#log.reportFilterProblem(warning);
     await unlessAborted(this.#firstListing, signal);
     const { marks, watch } = await unlessAborted(watchMarks(session, engineId), signal);
@@ -195,14 +201,24 @@ class Agent {
     this.#reconciler = reconciler;
     this.#context.onLead?.(session);
     const held = Promise.race([
-      holdNode(session, path, (isConnected) => this.#onConnectionChange(isConnected)),
+      holdNode(session, lease.path, (isConnected) => this.#onConnectionChange(isConnected)),
       this.#followMarks(session, watch),
+      ...(automatic ? [rejectOnSuccessor(session, lease)] : []),
     ]);
     void markHandled(held);
     await unlessAborted(this.#reconcileAll(), signal);
     this.#reportReady('leading');
     void this.#verify();
     return unlessAborted(held, signal);
+  }
+
+  async #acquireLease(session: ZooKeeperSession, leasePath: string): Promise<LeaderLease> {
+    const { signal, automatic } = this.#context;
+    const details = leaseDetailsOf(this.#rules);
+    if (automatic) return acquireAutomaticLease(session, leasePath, signal, { ...details, ...automatic });
+    const onWait = (leader: string): Promise<void> => unlessAborted(this.#standBy(session, leader), signal);
+    await unlessAborted(createStoredRules(session, leasePath, this.#rules), signal);
+    return acquireLease(session, leasePath, signal, onWait, { details, isLeaving: isAutomaticHolder });
   }
 
   /** Reports the wait for another agent. If somebody awaits this agent's start, another filter is a conflict. */
@@ -259,12 +275,8 @@ class Agent {
     const conflicts = await reconciler.reconcile(id, records);
     if (conflicts.length > 0) this.#conflicting.add(id);
     else this.#conflicting.delete(id);
-    this.#log.reportProblems(
-      id,
-      container?.name,
-      [...problems, ...conflicts],
-      skipNote === undefined ? notes : [skipNote],
-    );
+    this.#log.reportProblems(id, container?.name, [...problems, ...conflicts], notes);
+    if (container && skipNote !== undefined) this.#log.reportSkip(id, container.name, skipNote);
   }
 
   #desiredRecords(container: ContainerDetails | undefined): DesiredRecords {
@@ -298,7 +310,10 @@ class Agent {
       const gone = [...reconciler.containers].filter((id) => !this.#observer.find(id));
       await Promise.all([...lost, ...gone, ...this.#conflicting].map((id) => this.#reconcile(id)));
       if (this.#areLeftoversCleared) return;
-      await reconciler.clearLeftovers(await readAgentRecords(session, this.#rules.root, this.#identity.id));
+      const records = await readAgentRecords(session, this.#rules.root, this.#identity.id);
+      // Persistent records come from the user's `--once`.
+      const removable = this.#context.automatic ? records.filter(({ stat }) => stat.ephemeralOwner !== null) : records;
+      await reconciler.clearLeftovers(removable);
       this.#areLeftoversCleared = true;
     } catch (error) {
       this.#scheduleRetry(error);
@@ -338,12 +353,17 @@ class Agent {
     this.#log.reportRecovery();
   }
 
-  /** Removes or keeps the records when the agent exits, according to `onExit`. */
-  async #shutDown(session: ZooKeeperSession): Promise<void> {
+  /** Leaves the records, if it has written any, for the other agent to adopt. */
+  #giveWay(session: ZooKeeperSession, cause: unknown): Promise<void> {
+    this.#log.reportGivingWay(cause);
+    return this.#shutDown(session, this.#reconciler !== undefined);
+  }
+
+  async #shutDown(session: ZooKeeperSession, keepsRecords: boolean): Promise<void> {
     const count = this.#reconciler?.size ?? 0;
     this.#reconciler = undefined;
-    const keepsRecords = this.#rules.onExit === 'keep';
     if (keepsRecords && this.#leaseNode !== undefined) {
+      this.#context.onKeep?.();
       // Release the lease, so that the next agent can become the leader before this session expires.
       await session.delete(this.#leaseNode).catch(ignoreError('The lease also ends with the session'));
     } else {

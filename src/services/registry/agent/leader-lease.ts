@@ -42,13 +42,18 @@ export interface LeaderLease {
   readonly path: string;
 }
 
+/** The data of a node in the queue. */
+export type LeaseDetails = Readonly<Record<string, unknown>>;
+
 export interface LeaseOptions {
   /** How long ZooKeeper may be unavailable during the wait. By default, there is no limit. */
   readonly outageTimeoutMs?: number;
   /** What to add to the data of the node. */
   readonly details?: object;
   /** Returns whether this process may work at the same time as the one whose node has this data. */
-  readonly sharesWith?: (details: LeaseHolder['details']) => boolean;
+  readonly sharesWith?: (details: LeaseDetails) => boolean;
+  /** Returns whether the process whose node has this data leaves for a successor, so that the wait is not reported. */
+  readonly isLeaving?: (details: LeaseDetails) => boolean;
 }
 
 /**
@@ -62,16 +67,29 @@ export async function acquireLease(
   base: string,
   signal: AbortSignal,
   onWait: (leader: string) => void | Promise<void>,
-  { details = {}, sharesWith, outageTimeoutMs }: LeaseOptions = {},
+  { details = {}, sharesWith, isLeaving, outageTimeoutMs }: LeaseOptions = {},
 ): Promise<LeaderLease> {
   const path = await enqueue(session, base, details);
   let isReported = false;
   for (;;) {
     const predecessor = await findPredecessor(session, path, sharesWith);
     if (predecessor === undefined) return { path };
-    if (!isReported) await onWait(await describeHolder(session, predecessor));
-    isReported = true;
+    const holder: LeaseHolder | undefined = isReported ? undefined : await findHolder(session, predecessor);
+    if (holder && !isLeaving?.(holder.details)) {
+      isReported = true;
+      await onWait(holder.description);
+    }
     await unlessAborted(waitForDeletion(session, predecessor, outageTimeoutMs), signal);
+  }
+}
+
+/** Resolves once another process has queued behind this lease. */
+export async function waitForSuccessor(session: ZooKeeperSession, { path }: LeaderLease): Promise<void> {
+  for (;;) {
+    const { children, watch } = await session.watchChildren(parentPath(path) ?? '/');
+    if (children.some((name) => compareNodes(name, nodeName(path)) > 0)) return;
+    let signal = await watch.next();
+    while (signal !== 'fired') signal = await watch.next();
   }
 }
 
@@ -90,20 +108,6 @@ export async function releaseLease(session: ZooKeeperSession, base: string): Pro
   await Promise.all(children.map((name) => unlessMissing(removeIfOwn(joinPath(base, name)))));
 }
 
-/** Takes the lease if it is free; otherwise returns a description of the process that has it. */
-export async function tryLease(
-  session: ZooKeeperSession,
-  base: string,
-  details: object = {},
-): Promise<LeaderLease | string> {
-  const path = await enqueue(session, base, details);
-  const predecessor = await findPredecessor(session, path);
-  if (predecessor === undefined) return { path };
-  const leader = await describeHolder(session, predecessor);
-  await session.delete(path).catch(ignoreError('The node disappears with the session'));
-  return leader;
-}
-
 /** Returns a description of the process that has the lease, or undefined if it is free. Changes nothing. */
 export async function findLeaseHolder(session: ZooKeeperSession, base: string): Promise<string | undefined> {
   return (await readLeaseHolder(session, base))?.description;
@@ -111,7 +115,7 @@ export async function findLeaseHolder(session: ZooKeeperSession, base: string): 
 
 interface LeaseHolder {
   readonly description: string;
-  readonly details: Readonly<Record<string, unknown>>;
+  readonly details: LeaseDetails;
 }
 
 /** Returns the process that has the lease with the data of its node, or undefined if the lease is free. */
@@ -176,15 +180,18 @@ async function waitForDeletion(session: ZooKeeperSession, path: string, outageTi
       : watch.next());
 }
 
-async function describeHolder(session: ZooKeeperSession, path: string): Promise<string> {
-  return (await readHolder(session, path)).description;
+const UNKNOWN_HOLDER: LeaseHolder = { description: 'an unknown process', details: {} };
+
+/** Reads a node of the queue. If the process has just left, nothing is known about it. */
+export async function readHolder(session: ZooKeeperSession, path: string): Promise<LeaseHolder> {
+  return (await findHolder(session, path)) ?? UNKNOWN_HOLDER;
 }
 
-async function readHolder(session: ZooKeeperSession, path: string): Promise<LeaseHolder> {
-  // The process may have just left.
+async function findHolder(session: ZooKeeperSession, path: string): Promise<LeaseHolder | undefined> {
   const node = await unlessMissing(session.get(path));
-  const details = parseStoredObject(node?.data ?? '') ?? {};
+  if (!node) return undefined;
+  const details = parseStoredObject(node.data) ?? {};
   const { host, pid } = details;
   const isKnown = typeof host === 'string' && typeof pid === 'number';
-  return { description: isKnown ? `process ${pid} on ${host}` : 'an unknown process', details };
+  return { description: isKnown ? `process ${pid} on ${host}` : UNKNOWN_HOLDER.description, details };
 }

@@ -26,7 +26,7 @@ export type ContainerRow = Registration | UnregisteredRow;
 interface FullListing extends Explanation {
   /** Sorted by service. The records of a service come first. */
   readonly rows: readonly ContainerRow[];
-  /** The unregistered containers that get no row, because they belong to another ZooKeeper or root. */
+  /** The unregistered containers that get no row, because they belong to another root. */
   readonly elsewhere: readonly Unregistered[];
 }
 

@@ -6,7 +6,8 @@ import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { readMarks } from '../records/marks.js';
 import { ContainerObserver } from './container-observer.js';
 import { readAgentRecords, RecordReconciler, type ReconcilerOptions, type RecordChange } from './record-reconciler.js';
-import { findLeaseHolder, agentLeasePath, tryLease } from './leader-lease.js';
+import { isAutomaticHolder } from './automatic-lease.js';
+import { acquireLease, agentLeasePath, readLeaseHolder, releaseLease } from './leader-lease.js';
 import { describeOtherFilter, findAgent, leaseDetailsOf } from './running-agent.js';
 import { createStoredRules, describeFilterChange, readStoredRules, writeStoredRules } from './stored-rules.js';
 import { desiredRecords, type RegistrationRules } from '../records/desired-records.js';
@@ -22,23 +23,35 @@ export interface RegisterOnceResult {
   readonly notes: readonly string[];
 }
 
-/** Plans `containers agent --once`. Rejects with `conflict` while an agent registers the same containers. */
+/**
+ * Plans `containers agent --once`, which replaces an automatic agent. Rejects with `conflict` while another agent
+ * registers the same containers.
+ */
 export async function planRegisterOnce(
   rules: RegistrationRules,
   engine: Engine,
   session: ZooKeeperSession,
+  signal: AbortSignal = new AbortController().signal,
 ): Promise<ChangePlan<RegisterOnceResult>> {
   const identity = await engine.identify();
   const leaseBase = agentLeasePath(identity.id, rules.root);
-  const holder = await findLeaseHolder(session, leaseBase);
+  const holder = await findUserAgent(session, leaseBase);
   if (holder !== undefined) throw agentConflictError(identity, holder);
   const context = { engine, session, identity };
   return {
     preview: () => previewPass(rules, context, 'persistent'),
     async apply() {
       await createStoredRules(session, leaseBase, rules);
-      const lease = await tryLease(session, leaseBase, leaseDetailsOf(rules));
-      if (typeof lease === 'string') throw agentConflictError(identity, lease);
+      const onWait = async (leader: string): Promise<never> => {
+        await releaseLease(session, leaseBase).catch(ignoreError('The node disappears with the session'));
+        throw agentConflictError(identity, leader);
+      };
+      const options = {
+        details: leaseDetailsOf(rules),
+        isLeaving: isAutomaticHolder,
+        outageTimeoutMs: session.timeoutMs,
+      };
+      const lease = await acquireLease(session, leaseBase, signal, onWait, options);
       const warnings = await writeStoredRules(session, leaseBase, rules);
       const result = await reconcileOnce(rules, context, { mode: 'persistent' });
       await session.delete(lease.path).catch(ignoreError('The lease also ends with the session'));
@@ -47,14 +60,20 @@ export async function planRegisterOnce(
   };
 }
 
-/** Returns what an agent would change when it starts. If another agent is the leader, there are no changes. */
+/** Describes the holder of the lease, unless that is an automatic agent. */
+async function findUserAgent(session: ZooKeeperSession, leaseBase: string): Promise<string | undefined> {
+  const holder = await readLeaseHolder(session, leaseBase);
+  return holder && !isAutomaticHolder(holder.details) ? holder.description : undefined;
+}
+
+/** Returns what an agent would change when it starts. If it would stand by, there are no changes. */
 export async function previewAgent(
   rules: RegistrationRules,
   engine: Engine,
   session: ZooKeeperSession,
 ): Promise<RegisterOnceResult> {
   const identity = await engine.identify();
-  const holder = await findLeaseHolder(session, agentLeasePath(identity.id, rules.root));
+  const holder = await findUserAgent(session, agentLeasePath(identity.id, rules.root));
   if (holder === undefined) return previewPass(rules, { engine, session, identity }, 'ephemeral');
   const records = await readAgentRecords(session, rules.root, identity.id);
   const note = `Another agent (${holder}) is registering the containers of ${identity.name}; this one would stand by`;
@@ -112,7 +131,6 @@ async function reconcileOnce(
       });
       const conflicts = await reconciler.reconcile(id, desired.records);
       notes.push(...desired.notes);
-      if (desired.skipNote !== undefined) notes.push(`${container.name}: ${desired.skipNote}`);
       for (const problem of [...desired.problems, ...conflicts]) problems.push({ container: container.name, problem });
     }),
   );

@@ -1,4 +1,6 @@
 /** An agent stores its rules in its lease, so that other commands can repeat its decisions. */
+import { memberClusterOf } from '../../../cluster/index.js';
+import type { ContainerSummary } from '../../../engine/index.js';
 import { hasCode } from '../../../errors.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
@@ -8,19 +10,31 @@ import {
   describeFilter,
   filterFlags,
   isSameFilter,
+  networkFilter,
   readFilter,
   type ContainerFilter,
 } from '../records/container-filter.js';
 import type { NetworkRules } from '../records/container-owner.js';
 import type { RegistrationRules } from '../records/desired-records.js';
-import { hasKnownServers, type RegistryIdentity } from '../records/ownership.js';
-import { encodeName } from '../records/registry-paths.js';
+import { SERVICE_LABEL } from '../records/labels.js';
+import { hasKnownServers, RUN_LABEL, type RegistryIdentity } from '../records/ownership.js';
+import { DEFAULT_ROOT, encodeName } from '../records/registry-paths.js';
+import { isAutomaticHolder } from './automatic-lease.js';
 import { AGENTS_PATH, agentLeasePath, readLeaseHolder } from './leader-lease.js';
 import { readStoredRules } from './stored-rules.js';
 
-/** Returns the command that starts an agent. Without the stored filter, that agent would clear it. */
-export const startAgentCommand = (filter: ContainerFilter): Advice =>
-  cmd`zkd containers agent --explicit --detach ${filterFlags(filter)}`;
+/**
+ * Returns the command that starts an agent. Without the stored filter, that agent would clear it. Pass the registry if
+ * the flags of the current command may not select it.
+ */
+export function startAgentCommand(
+  filter: ContainerFilter,
+  { root = DEFAULT_ROOT, cluster }: { readonly root?: string; readonly cluster?: string } = {},
+): Advice {
+  const rootFlag = root === DEFAULT_ROOT ? [] : ['--root', root];
+  const clusterFlag = cluster === undefined ? [] : ['--cluster', cluster];
+  return cmd`zkd containers agent --explicit --detach ${filterFlags(filter)} ${rootFlag} ${clusterFlag}`;
+}
 
 export const describeAgentWait = (filter: ContainerFilter): Advice =>
   advice`No agent is running to register containers, so zkd waits for one. To start it: ${startAgentCommand(filter)}`;
@@ -30,11 +44,26 @@ type PublishedRules = Pick<RegistrationRules, 'advertise' | 'isExplicit' | 'netw
 export type AgentPresence = {
   /** The filter of the running agent, or else the stored one. */
   readonly filter: ContainerFilter;
+  /** Whether an agent of the user is running, or has stored its rules. */
+  readonly isUserManaged: boolean;
 } & (
   | { readonly state: 'absent' | 'unknown'; readonly rules?: undefined }
   /** Agents before 0.8.0 store no rules. */
   | { readonly state: 'running'; readonly description: string; readonly rules: PublishedRules | undefined }
 );
+
+/**
+ * Returns the filter for a suggested agent. That is the user's own, if there is one. Otherwise it selects the networks
+ * of these members or replicas, so that the agent leaves the other containers of the engine alone.
+ */
+export function suggestFilter(agent: AgentPresence, containers: readonly ContainerSummary[]): ContainerFilter {
+  if (agent.isUserManaged) return agent.filter;
+  const networkOf = ({ labels, networkMode }: ContainerSummary): string | undefined => {
+    if (memberClusterOf(labels) !== undefined) return networkMode;
+    return RUN_LABEL in labels ? labels[SERVICE_LABEL.network] : undefined;
+  };
+  return networkFilter(containers.flatMap((container) => networkOf(container) ?? []));
+}
 
 /** Returns what an agent adds to the data of its lease. */
 export function leaseDetailsOf(rules: RegistrationRules): object {
@@ -66,16 +95,22 @@ export async function findAgent(session: ZooKeeperSession, engineId: string, roo
     ignoreError('The state of the agent is reported as unknown', { only, fallback: 'unknown' as const }),
   );
   if (typeof holder !== 'object') {
-    const { filter } = await readStoredRules(session, path);
-    return { state: holder ?? 'absent', filter };
+    const { filter, isStored } = await readStoredRules(session, path);
+    return { state: holder ?? 'absent', filter, isUserManaged: isStored };
   }
   const { description, details } = holder;
-  return { state: 'running', description, rules: parseRules(details), filter: readFilter(details['filter']) };
+  return {
+    state: 'running',
+    description,
+    rules: parseRules(details),
+    filter: readFilter(details['filter']),
+    isUserManaged: !isAutomaticHolder(details),
+  };
 }
 
 /** Says that the running agent has another filter than one that would stand by, if that is so. */
 export function describeOtherFilter(leader: AgentPresence, filter: ContainerFilter = []): string | undefined {
-  if (leader.state !== 'running' || isSameFilter(leader.filter, filter)) return undefined;
+  if (leader.state !== 'running' || !leader.isUserManaged || isSameFilter(leader.filter, filter)) return undefined;
   const filters = `${describeFilter(leader.filter)}, while this one has ${describeFilter(filter)}`;
   return `The running agent (${leader.description}) has ${filters}`;
 }

@@ -15,14 +15,22 @@ interface StoredRules {
   readonly filter?: ContainerFilter;
 }
 
-export async function readStoredRules(
-  session: ZooKeeperSession,
-  leasePath: string,
-): Promise<StoredRules & { readonly filter: ContainerFilter }> {
+interface FoundRules extends StoredRules {
+  readonly filter: ContainerFilter;
+  /** Whether an agent of the user has stored them. An automatic agent leaves the znode empty. */
+  readonly isStored: boolean;
+}
+
+export async function readStoredRules(session: ZooKeeperSession, leasePath: string): Promise<FoundRules> {
   const only = (error: unknown): boolean => hasCode(error, 'denied');
   const node = await unlessMissing(session.get(leasePath)).catch(ignoreError('No rules are known', { only }));
-  const { cluster, filter } = parseStoredObject(node?.data ?? '') ?? {};
-  return { cluster: typeof cluster === 'string' ? cluster : undefined, filter: readFilter(filter) };
+  const stored = parseStoredObject(node?.data ?? '');
+  const { cluster, filter } = stored ?? {};
+  return {
+    cluster: typeof cluster === 'string' ? cluster : undefined,
+    filter: readFilter(filter),
+    isStored: stored !== undefined,
+  };
 }
 
 const formatRules = ({ cluster, filter = [] }: StoredRules): Buffer =>
@@ -45,7 +53,7 @@ export async function writeStoredRules(
 ): Promise<string[]> {
   const stored = await readStoredRules(session, leasePath);
   const hasSameFilter = isSameFilter(stored.filter, filter);
-  if (stored.cluster === cluster && hasSameFilter) return [];
+  if (stored.isStored && stored.cluster === cluster && hasSameFilter) return [];
   const written = await session.set(leasePath, formatRules({ cluster, filter })).catch(
     ignoreError('The agent can register containers without storing its rules', {
       only: (error) => hasCode(error, 'denied'),

@@ -1,28 +1,35 @@
 /** Finds the containers that a user misses in the registry. */
+import { memberClusterOf, networkName } from '../../../cluster/index.js';
 import { isUp, type ContainerDetails, type ContainerSummary, type Engine } from '../../../engine/index.js';
 import { compare } from '../../../runtime/compare.js';
 import { STOP_CODES } from '../../../runtime/stop-codes.js';
 import { inspectAll } from '../../../servers/access/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { findFilterMismatch, type ContainerFilter } from '../records/container-filter.js';
-import { belongsElsewhere, ownerOf, withNeighbours, type SelectedRegistry } from '../records/container-owner.js';
+import {
+  belongsElsewhere,
+  findExclusion,
+  ownerOf,
+  withNeighbours,
+  type SelectedRegistry,
+} from '../records/container-owner.js';
 import { findStateProblem } from '../records/container-state.js';
 import { isSkip } from '../records/desired-records.js';
 import { MIN_ID_LENGTH, type EngineView, type Registration } from '../records/join-containers.js';
-import { explainNoService, labelledService } from '../records/labels.js';
+import { explainNoService, labelledService, SERVICE_LABEL } from '../records/labels.js';
 import type { RegistryQuery } from '../records/list-registrations.js';
 import { describeLostNetwork } from '../records/lost-network.js';
 import { OWNER_LABEL, RUN_LABEL } from '../records/ownership.js';
 import { DEFAULT_ROOT } from '../records/registry-paths.js';
 import { explainMissing, readAgentView, type AgentView, type MissingRecord } from './explain-missing.js';
-import { findAgent, type AgentPresence } from './running-agent.js';
+import { findAgent, suggestFilter, type AgentPresence } from './running-agent.js';
 
 export interface Unregistered {
   readonly container: string;
   /** Null if the container has no service. */
   readonly service: string | null;
   readonly cause: string;
-  /** Present if the container belongs to another ZooKeeper, or if the agent's filter excludes it. */
+  /** Present if the agent's filter excludes the container, or if the named container belongs to another ZooKeeper. */
   readonly skipped?: boolean;
 }
 
@@ -46,6 +53,7 @@ export interface Listing {
 export interface Explanation {
   readonly unregistered: readonly Unregistered[];
   readonly agent: AgentPresence['state'];
+  /** The filter for a suggested agent. */
   readonly filter: ContainerFilter;
 }
 
@@ -70,7 +78,10 @@ export const mayBelongTo = (container: ContainerSummary, query: UnregisteredQuer
 const isForUnselectedEnsemble = (container: ContainerSummary, query: UnregisteredQuery): boolean =>
   query.cluster === undefined && ownerOf(container).cluster !== undefined;
 
-/** Returns the selected containers that have no record, each with the cause. This inspects the containers. */
+/**
+ * Returns the selected containers that have no record, each with the cause. This inspects the containers. One that is
+ * known to belong to another ZooKeeper is left out, unless the query names it.
+ */
 export async function explainUnregistered(
   session: ZooKeeperSession,
   engine: Engine,
@@ -80,9 +91,13 @@ export async function explainUnregistered(
   return toExplanation(await inspectUnregistered(session, engine, listing, query));
 }
 
-export function toExplanation({ findings, agentView: { agent } }: Inspection): Explanation {
-  return { unregistered: findings.map(({ entry }) => entry), agent: agent.state, filter: agent.filter };
+export function toExplanation({ findings, agentView: { agent, rules, facts } }: Inspection): Explanation {
+  const filter = suggestFilter(agent, selectMembers(facts.list(), rules));
+  return { unregistered: findings.map(({ entry }) => entry), agent: agent.state, filter };
 }
+
+const selectMembers = (containers: readonly ContainerSummary[], { cluster }: SelectedRegistry): ContainerSummary[] =>
+  containers.filter(({ labels }) => cluster !== undefined && memberClusterOf(labels) === cluster);
 
 /** Works like {@link explainUnregistered}, but also returns what it has read. */
 export async function inspectUnregistered(
@@ -110,7 +125,8 @@ export async function inspectUnregistered(
       { container: container.name, service: null, cause: findStateProblem(container) ?? explainNoService(container) },
     ];
   };
-  const findings = containers.flatMap((container) => explain(container).map((entry) => ({ container, entry })));
+  const own = containers.filter((container) => named !== undefined || !findExclusion(container, agentView.rules));
+  const findings = own.flatMap((container) => explain(container).map((entry) => ({ container, entry })));
   return { findings: findings.sort((a, b) => byContainer(a.entry, b.entry)), agentView };
 }
 
@@ -126,15 +142,18 @@ function isCandidate(container: ContainerSummary, query: UnregisteredQuery): boo
 const hasCrashed = ({ labels, exitCode }: ContainerSummary): boolean =>
   RUN_LABEL in labels && exitCode !== null && !STOP_CODES.report.includes(exitCode);
 
+/** The cause for a container that nothing else keeps out of the registry. */
+const NO_AGENT = 'no agent is running';
+
 /**
- * Returns the active or crashed containers without a record whose cause the listing already shows. Only if there are
- * any, it reads the agent's filter.
+ * Returns the active or crashed containers without a record whose cause is evident: the listing shows it, or no agent
+ * is running. Only if such a container lacks a record, it looks for the agent.
  */
 export async function listEvidentlyUnregistered(
   session: ZooKeeperSession,
   { view, registrations }: Listing,
   query: UnregisteredQuery,
-): Promise<Unregistered[]> {
+): Promise<Explanation> {
   const registeredIds = new Set(registrations.map(({ container }) => container?.id));
   const listedServices = new Set(registrations.map(({ service }) => service));
   // The records show which managed ensemble an address belongs to, without another request.
@@ -143,17 +162,41 @@ export async function listEvidentlyUnregistered(
   );
   const isInListedRoot = ({ labels }: ContainerSummary): boolean =>
     query.service === undefined && query.root === (labels[OWNER_LABEL.root] ?? DEFAULT_ROOT);
+  const isKnownOwn = (container: ContainerSummary): boolean =>
+    ownerOf(container).cluster !== undefined ||
+    (query.cluster !== undefined && container.networkMode === networkName(query.cluster));
   const unregistered = view.containers.flatMap((container): Unregistered[] => {
     const service = labelledService(container.labels);
     if (service === undefined || !(isInListedRoot(container) || listedServices.has(service))) return [];
     if (!isUp(container) && !hasCrashed(container)) return [];
     if (registeredIds.has(container.id) || !mayBelongTo(container, query)) return [];
     if (isForUnselectedEnsemble(container, query) && !listedOwners.has(ownerOf(container).cluster)) return [];
+    if (isOnOtherEnsemble(container, view, query.cluster)) return [];
     const cause = describeLostNetwork(container) ?? findStateProblem(container);
-    return cause === undefined ? [] : [{ container: container.name, service, cause }];
+    if (cause === undefined && !isKnownOwn(container)) return [];
+    return [{ container: container.name, service, cause: cause ?? NO_AGENT }];
   });
-  if (unregistered.length === 0) return [];
-  const { filter } = await findAgent(session, view.engine.id, query.root);
-  const matching = view.containers.filter((container) => findFilterMismatch(container, filter) === undefined);
-  return unregistered.filter(({ container }) => matching.some(({ name }) => name === container)).sort(byContainer);
+  if (unregistered.length === 0) return { unregistered, agent: 'unknown', filter: [] };
+  const agent = await findAgent(session, view.engine.id, query.root);
+  const matching = view.containers.filter((container) => findFilterMismatch(container, agent.filter) === undefined);
+  const isReported = ({ container, cause }: Unregistered): boolean =>
+    matching.some(({ name }) => name === container) && (cause !== NO_AGENT || agent.state === 'absent');
+  return {
+    unregistered: unregistered.filter(isReported).sort(byContainer),
+    agent: agent.state,
+    filter: suggestFilter(agent, selectMembers(view.containers, query)),
+  };
+}
+
+/** Returns whether a container is only on the network that zkd has created for another ensemble than `cluster`. */
+function isOnOtherEnsemble(
+  { labels, networks }: ContainerSummary,
+  { containers }: EngineView,
+  cluster: string | undefined,
+): boolean {
+  const [network, ...others] = networks.map(({ name }) => name);
+  if (cluster === undefined || others.length > 0 || labels[SERVICE_LABEL.network]) return false;
+  const members = containers.filter(({ networkMode }) => networkMode === network);
+  const clusters = members.flatMap((member) => memberClusterOf(member.labels) ?? []);
+  return !clusters.includes(cluster) && clusters.some((name) => networkName(name) === network);
 }

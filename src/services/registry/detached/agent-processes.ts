@@ -30,6 +30,8 @@ export interface SpawnedAgent extends ProcessIdentity {
 
 export interface AgentProcesses {
   readonly space: ProcessSpace;
+  /** Returns whether zkd is the main process of a container, so that its exit would also end an agent. */
+  isMainProcess(): boolean;
   spawn(env: NodeJS.ProcessEnv): Promise<SpawnedAgent>;
   isRunning(identity: ProcessIdentity): boolean;
   /** Ends the process if it still runs, and waits for its exit. */

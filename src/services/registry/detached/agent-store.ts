@@ -21,6 +21,8 @@ const LOG_SUFFIX = /\.log(\.1)?$/;
 interface AgentState extends ProcessIdentity, ProcessSpace {
   readonly status: 'starting' | 'leading' | 'standing-by';
   readonly scope: AgentScope;
+  /** Whether a command has started the agent by itself, and not the user with `--detach`. */
+  readonly isAutomatic?: boolean;
   readonly ensembleId?: string;
   /** The servers at the start. Only they identify a stopped ensemble that is selected by its addresses. */
   readonly servers: readonly ServerAddress[];
@@ -65,10 +67,14 @@ export class AgentStore {
     this.#folder = userFile('state', env, 'agents');
   }
 
-  /** Returns the files for a new agent. Several machines may share a home folder. */
-  filesFor(scope: AgentScope): AgentFiles {
+  /**
+   * Returns the files for a new agent. Several machines may share a home folder, and an automatic agent runs until the
+   * user's has started.
+   */
+  filesFor({ scope, isAutomatic }: Pick<AgentState, 'scope' | 'isAutomatic'>): AgentFiles {
     const { host, namespace } = this.processes.space;
-    return filesOf(join(this.#folder, `${scope.cluster ?? 'agent'}-${digest([scope, host, namespace])}.json`));
+    const key = digest([scope, host, namespace, ...(isAutomatic ? ['automatic'] : [])]);
+    return filesOf(join(this.#folder, `${scope.cluster ?? 'agent'}-${key}.json`));
   }
 
   /** Returns the agents that are running on this machine. */

@@ -28,6 +28,7 @@ export async function enterBackground(
   let isStarting = true;
   return {
     ...context,
+    ...(agent.isAutomatic && { automatic: { startedAt: agent.startedAt } }),
     log(entry: AgentLogEntry): void {
       if (isStarting && entry.level === 'warning') warnings.push(entry.message);
       context.log(entry);

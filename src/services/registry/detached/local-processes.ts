@@ -14,10 +14,17 @@ import type { AgentProcesses, SpawnedAgent, StartReport, StartRequest } from './
 
 const PROGRAM = fileURLToPath(new URL('../../../helpers/detached-agent.js', import.meta.url));
 const STDIO = ['ignore', 'ignore', 'ignore', 'ipc'] as const;
+/** The programs that run the main process of a container as their child, as with `docker run --init`. */
+const CONTAINER_INITS = /^(docker-init|podman-init|catatonit|tini|tini-static|dumb-init)$/;
 const EXIT_WAIT = { timeoutMs: 10_000, intervalMs: 25 };
 
 export async function openLocalProcesses(): Promise<AgentProcesses> {
-  return { space: await readProcessSpace(), spawn: spawnAgent, isRunning, stop };
+  return { space: await readProcessSpace(), isMainProcess, spawn: spawnAgent, isRunning, stop };
+}
+
+function isMainProcess(): boolean {
+  if (process.pid === 1) return true;
+  return process.ppid === 1 && CONTAINER_INITS.test(processTable().find(1)?.name ?? '');
 }
 
 async function spawnAgent(env: NodeJS.ProcessEnv): Promise<SpawnedAgent> {

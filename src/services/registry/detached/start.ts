@@ -13,7 +13,7 @@ import { isSelected } from './scope.js';
 
 const POLL_INTERVAL_MS = 100;
 
-interface DetachRequest extends Pick<DetachedAgent, 'scope' | 'flags'> {
+interface DetachRequest extends Pick<DetachedAgent, 'scope' | 'flags' | 'isAutomatic'> {
   /** The flags and the environment of the agent. */
   readonly argv: readonly string[];
   readonly env: NodeJS.ProcessEnv;
@@ -48,9 +48,12 @@ export async function startDetachedAgent(request: DetachRequest, context: Detach
   }
 }
 
-async function findRunning({ scope }: DetachRequest, store: AgentStore): Promise<DetachedAgent | undefined> {
+async function findRunning(
+  { scope, isAutomatic }: DetachRequest,
+  store: AgentStore,
+): Promise<DetachedAgent | undefined> {
   const agents = await store.listRunning();
-  return agents.find((agent) => isSelected(agent.scope, scope));
+  return agents.find((agent) => isSelected(agent.scope, scope) && agent.isAutomatic === isAutomatic);
 }
 
 /** Returns the result for a running agent, or undefined if it is still starting or had to be stopped. */
@@ -80,7 +83,7 @@ async function launch(request: DetachRequest, context: DetachContext): Promise<D
   const { store, signal, warn } = context;
   const spawned = await spawnOnce(request, context);
   if (!spawned) return undefined;
-  const { stateFile, logFile } = store.filesFor(request.scope);
+  const { stateFile, logFile } = store.filesFor(request);
   try {
     const report = await unlessAborted(spawned.start({ argv: request.argv, stateFile, logFile }), signal);
     if (!report || report.status === 'failed') throw startError(report, logFile);
@@ -97,10 +100,11 @@ async function spawnOnce(
   request: DetachRequest,
   { store, engine, findServers }: DetachContext,
 ): Promise<SpawnedAgent | undefined> {
-  const { scope, flags, env } = request;
+  const { scope, flags, env, isAutomatic } = request;
   const ensemble = scope.cluster === undefined ? undefined : await readInternalAccess(engine, scope.cluster);
   const servers = scope.servers ?? (ensemble ? await findServers() : []);
-  const state = { ...store.filesFor(scope), ...store.processes.space, scope, flags, servers, ensembleId: ensemble?.id };
+  const target = { scope, servers, ensembleId: ensemble?.id };
+  const state = { ...store.filesFor(request), ...store.processes.space, ...target, flags, isAutomatic };
   return store.withLock(async () => {
     if (await findRunning(request, store)) return undefined;
     await store.removeLeftovers();

@@ -26,6 +26,9 @@ export function parseFilterTerm(input: string): string {
 
 export const toFilter = (terms: readonly string[]): ContainerFilter => [...new Set(terms)].sort();
 
+export const networkFilter = (networks: readonly string[]): ContainerFilter =>
+  toFilter(networks.map((network) => `network=${network}`));
+
 export const readFilter = (stored: unknown): ContainerFilter =>
   Array.isArray(stored) ? toFilter(stored.map(String)) : [];
 

@@ -49,6 +49,8 @@ export interface Candidates {
   readonly candidates: readonly ContainerSummary[];
   /** The cause for each container that is left to another ZooKeeper or that the filter excludes, by its id. */
   readonly skipped: ReadonlyMap<string, string>;
+  /** The ids of those that are known to belong to another ZooKeeper, and have no record here. They need no mention. */
+  readonly foreign: ReadonlySet<string>;
 }
 
 interface CandidateQuery extends InstanceQuery {
@@ -69,10 +71,14 @@ export async function findCandidates(
   const registered = view.containers.filter(({ id }) => registrations.some(({ container }) => container?.id === id));
   const all = await inspectAll(engine, [...new Set([...possible, ...registered])]);
   const skipped = new Map<string, string>();
-  if (all.length === 0) return { instances: [], candidates: [], skipped };
+  const foreign = new Set<string>();
+  if (all.length === 0) return { instances: [], candidates: [], skipped, foreign };
   const path = agentLeasePath(view.engine.id, root);
-  const hasHadAgent = (await session.exists(path)) !== null;
   const agent = await findAgent(session, view.engine.id, root);
+  // An empty znode is left by an automatic agent, which never takes all containers, or by an agent of an earlier release.
+  const isUnmanaged = identity !== undefined && identity.cluster === undefined;
+  const hasHadAgent =
+    agent.state !== 'absent' || agent.isUserManaged || (isUnmanaged && (await session.exists(path)) !== null);
   const isRegistered = ({ id }: ContainerSummary): boolean => registered.some((container) => container.id === id);
   const inspected = all.filter((container) => isRegistered(container) || isInstanceOf(container, service, agent.rules));
   const instances = possible.filter(({ id }) => inspected.some((container) => container.id === id));
@@ -84,7 +90,9 @@ export async function findCandidates(
   for (const container of inspected) {
     // A record outweighs the filter and the container's network, but not its owner, because a restore can copy records.
     if (isRegistered(container) && !belongsElsewhere(container, selected)) continue;
-    const cause = findExclusion(container, rules)?.cause ?? findFilterMismatch(container, agent.filter);
+    const exclusion = findExclusion(container, rules);
+    if (exclusion && !isRegistered(container)) foreign.add(container.id);
+    const cause = exclusion?.cause ?? findFilterMismatch(container, agent.filter);
     if (cause !== undefined) skipped.set(container.id, cause);
   }
   const isCandidate = (summary: ContainerSummary): boolean => {
@@ -92,7 +100,7 @@ export async function findCandidates(
     if (!container || skipped.has(container.id)) return false;
     return hasHadAgent || isCreatedFor(container, selected, root);
   };
-  return { instances, candidates: instances.filter(isCandidate), skipped };
+  return { instances, candidates: instances.filter(isCandidate), skipped, foreign };
 }
 
 /** Whether the labels of `containers run` name this registry. */

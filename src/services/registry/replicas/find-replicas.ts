@@ -51,13 +51,15 @@ export async function findReplicas(
   const { view } = local;
   const { registrations, denied } = await listRegistrations(session, { root, service }, Promise.resolve(view));
   const query = { root, service, registrations, states: CONTAINER_STATES };
-  const { instances, candidates, skipped: causes } = await findCandidates(session, query, local);
+  const { instances, candidates, skipped: causes, foreign } = await findCandidates(session, query, local);
   const registered = view.containers.filter(({ id }) => registrations.some(({ container }) => container?.id === id));
   const containers = [...new Set([...candidates, ...registered])].filter(({ id }) => !causes.has(id));
   const known = new Set([...instances, ...registered]);
   const others = [...known].filter((container) => !containers.includes(container));
+  // The containers of other ZooKeepers only explain why nothing was found.
+  const mentioned = others.filter(({ id }) => containers.length === 0 || !foreign.has(id));
   const skipped = [
-    ...others.map(({ id, name }) => ({ container: name, cause: causes.get(id) ?? UNKNOWN_OWNER })),
+    ...mentioned.map(({ id, name }) => ({ container: name, cause: causes.get(id) ?? UNKNOWN_OWNER })),
     ...describeRemoteInstances(registrations, view),
   ];
   const undecided = others.filter(({ id }) => !causes.has(id));
@@ -75,11 +77,11 @@ export async function findLabelledReplicas(
   const selected = await withNeighbours(identity, engine, labelled);
   const containers = labelled.filter((container) => isCreatedFor(container, selected, root));
   const others = labelled.filter((container) => !containers.includes(container));
-  const skipped = others.map((container) => {
+  const undecided = others.filter((container) => !belongsElsewhere(container, selected));
+  const skipped = (containers.length > 0 ? undecided : others).map((container) => {
     const owner = describeOtherOwner(container, selected);
     return { container: container.name, cause: owner === undefined ? UNCHECKED_OWNER : `it belongs to ${owner}` };
   });
-  const undecided = others.filter((container) => !belongsElsewhere(container, selected));
   const replicas = orNamedContainer({ service, containers, skipped, denied: [] }, undecided, local);
   const [named] = replicas.service === null ? replicas.containers : [];
   // An id cannot be the name of a service.

@@ -12,7 +12,7 @@ import { listSecrets, redactOutput } from '../../../runtime/text/application-sec
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { explainMissing, readAgentView, type MissingRecord } from '../agent/explain-missing.js';
-import { startAgentCommand, type AgentPresence } from '../agent/running-agent.js';
+import { startAgentCommand, suggestFilter, type AgentPresence } from '../agent/running-agent.js';
 import { describeContainerState, findStateProblem } from '../records/container-state.js';
 import type { Registration } from '../records/join-containers.js';
 import { effectiveHealth, explainNoService } from '../records/labels.js';
@@ -50,7 +50,12 @@ export async function notReadyError(
   { root, service, signal, remedies = [] }: AwaitedService,
   { summary, containers, registrations }: FailedWait,
 ): Promise<ZkdError> {
-  const agentView = await readAgentView(session, await viewEngine(engine), { root });
+  const view = await viewEngine(engine);
+  const agentView = await readAgentView(session, view, { root });
+  const filter = suggestFilter(
+    agentView.agent,
+    view.containers.filter(({ id }) => containers.includes(id)),
+  );
   const explained = await Promise.all(
     containers.map(async (id) => {
       const container = await engine.findContainer(id);
@@ -77,7 +82,10 @@ export async function notReadyError(
   );
   const code = explained.some(({ hasFailed }) => hasFailed) ? 'negative' : 'timeout';
   return new ZkdError(code, [`The containers of service "${service}" ${summary}`, ...lines].join('\n'), {
-    suggestions: [...(chooseRemedies(kinds, agentView.agent) ?? remedies), cmd`zkd containers ls ${service}`],
+    suggestions: [
+      ...(chooseRemedies(kinds, { ...agentView.agent, filter }) ?? remedies),
+      cmd`zkd containers ls ${service}`,
+    ],
     details: { service, lacking: unregistered },
   });
 }

@@ -3,7 +3,7 @@ import type { ContainerDetails } from '../../../engine/index.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { explainMissing, readAgentView } from '../agent/explain-missing.js';
-import { describeAgentWait } from '../agent/running-agent.js';
+import { describeAgentWait, suggestFilter } from '../agent/running-agent.js';
 import type { EngineView, Registration } from '../records/join-containers.js';
 import { effectiveHealth } from '../records/labels.js';
 import { causeOf, type AwaitedService } from './not-ready-error.js';
@@ -37,7 +37,8 @@ export class WaitObstacles {
     const agentView = await readAgentView(this.session, view, { root });
     for (const container of unready) {
       const record = registrations.find((registration) => registration.container?.id === container.id);
-      if (!record && agentView.agent.state === 'absent') this.warn(describeAgentWait(agentView.agent.filter));
+      if (!record && agentView.agent.state === 'absent')
+        this.warn(describeAgentWait(suggestFilter(agentView.agent, [container])));
       const missing = explainMissing(container, registrations, agentView).find((entry) => entry.service === service);
       this.hasExcluded ||= missing?.kind === 'filtered' && agentView.agent.state === 'running';
       const isStarting = container.state !== 'running' || effectiveHealth(container) === 'starting';

@@ -1,6 +1,6 @@
 /** zkd leaves alone what another engine, session or release has written, even just before its own write. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { agentLeasePath, tryLease } from '../../../../src/services/registry/agent/leader-lease.js';
+import { acquireLease, agentLeasePath } from '../../../../src/services/registry/agent/leader-lease.js';
 import { readAgentRecords, RecordReconciler } from '../../../../src/services/registry/agent/record-reconciler.js';
 import { planRegisterOnce } from '../../../../src/services/registry/agent/register-once.js';
 import { planRegistration } from '../../../../src/services/registry/agent/register.js';
@@ -117,7 +117,12 @@ describe('an agent', () => {
     const rules = { root: ROOT, advertise: 'network', isExplicit: true, tags: [], payload: 'none' } as const;
     const plan = await planRegisterOnce(rules, engine, session);
     const { id } = await engine.identify();
-    await tryLease(await openFakeSession(server), agentLeasePath(id, ROOT));
+    await acquireLease(
+      await openFakeSession(server),
+      agentLeasePath(id, ROOT),
+      new AbortController().signal,
+      () => undefined,
+    );
     expect(await failureOf(plan.apply())).toMatchObject({ code: 'conflict' });
   });
 });

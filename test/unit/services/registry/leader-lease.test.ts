@@ -1,14 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import {
-  acquireLease,
-  isNextLease,
-  releaseLease,
-  tryLease,
-} from '../../../../src/services/registry/agent/leader-lease.js';
+import { acquireLease, isNextLease, releaseLease } from '../../../../src/services/registry/agent/leader-lease.js';
+import type { ZooKeeperSession } from '../../../../src/zookeeper/index.js';
 import { FakeZooKeeper, openFakeSession } from '../../../fakes/fake-session.js';
 import { failureOf } from '../../../support/failure-of.js';
 
 const BASE = '/zkd/agents/e/docker';
+
+const takeLease = (session: ZooKeeperSession) =>
+  acquireLease(session, BASE, new AbortController().signal, () => undefined);
 
 const OUT_OF_NUMBERS = { code: 'conflict', details: { reason: 'out-of-numbers', path: BASE } };
 
@@ -19,11 +18,9 @@ it.each([2 ** 31 - 1, -(2 ** 31)])(
     server.put(BASE);
     server.tree.setCreations(BASE, next);
     const session = await openFakeSession(server);
-    expect(await failureOf(tryLease(session, BASE))).toMatchObject(OUT_OF_NUMBERS);
-    const waiting = acquireLease(session, BASE, new AbortController().signal, () => undefined);
-    expect(await failureOf(waiting)).toMatchObject(OUT_OF_NUMBERS);
+    expect(await failureOf(takeLease(session))).toMatchObject(OUT_OF_NUMBERS);
     await session.delete(BASE);
-    expect(await tryLease(session, BASE)).toEqual({ path: `${BASE}/turn-0000000000` });
+    expect(await takeLease(session)).toEqual({ path: `${BASE}/turn-0000000000` });
   },
 );
 
@@ -31,7 +28,7 @@ it('a lease is rejected with the same error if an earlier release holds it with 
   const server = new FakeZooKeeper();
   server.put(`${BASE}/turn-2147483647`);
   server.tree.setCreations(BASE, 2 ** 31 - 1);
-  expect(await failureOf(tryLease(await openFakeSession(server), BASE))).toMatchObject(OUT_OF_NUMBERS);
+  expect(await failureOf(takeLease(await openFakeSession(server)))).toMatchObject(OUT_OF_NUMBERS);
 });
 
 it('a lease follows an earlier one only if no other process has queued between them', () => {
@@ -46,7 +43,7 @@ describe('releasing a lease', () => {
     const server = new FakeZooKeeper();
     const holder = await openFakeSession(server);
     const waiter = await openFakeSession(server);
-    await tryLease(holder, BASE);
+    await takeLease(holder);
     await waiter.create(`${BASE}/turn-`, Buffer.alloc(0), { mode: 'ephemeral-sequential' });
     return { holder, waiter };
   }

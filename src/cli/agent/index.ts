@@ -1,0 +1,2 @@
+/** Starts an agent for a command that needs one. The base classes load this folder at its first use. */
+export { ensureAgent, ensureServiceAgents } from './ensure-agent.js';

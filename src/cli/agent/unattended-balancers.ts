@@ -1,0 +1,61 @@
+/** Finds the balancers whose managed ensemble has no agent, for `lb ls`. */
+import { isInterruption } from '../../errors.js';
+import { readInternalAccess } from '../../cluster/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { advice, type Advice } from '../../runtime/text/suggestion.js';
+import { findBalancers, type Balancer } from '../../services/balancer/index.js';
+import { findAgent, networkFilter, startAgentCommand } from '../../services/registry/index.js';
+import type { Targets } from '../target/targets.js';
+import { ensembleTarget, withBriefSession } from './brief-session.js';
+
+interface SearchContext {
+  readonly targets: Targets;
+  readonly signal: AbortSignal;
+}
+
+interface FollowedRegistry {
+  readonly cluster: string;
+  readonly root: string;
+  readonly names: string[];
+}
+
+/** Returns a warning for each such registry. If ZKD_CLUSTER is set, the other ensembles are somebody else's concern. */
+export async function describeUnattendedBalancers(context: SearchContext): Promise<Advice[]> {
+  const { env } = context.targets.context;
+  const balancers = await findBalancers(await context.targets.context.engine());
+  const selected = env['ZKD_CLUSTER'];
+  const registries = groupByRegistry(balancers).filter(({ cluster }) => !selected || cluster === selected);
+  const only = (error: unknown): boolean => !isInterruption(error);
+  const checks = registries.map((registry) =>
+    checkRegistry(registry, context).catch(ignoreError('The list is valid without ZooKeeper', { only })),
+  );
+  return (await Promise.all(checks)).filter((warning) => warning !== undefined);
+}
+
+function groupByRegistry(balancers: readonly Balancer[]): FollowedRegistry[] {
+  const registries = new Map<string, FollowedRegistry>();
+  for (const { name, container, creation } of balancers) {
+    const { cluster, connect, root } = creation.registry;
+    const hasChroot = connect?.includes('/') === true;
+    if (cluster === null || hasChroot || container.state !== 'running') continue;
+    const key = `${cluster}${root}`;
+    const registry = registries.get(key) ?? { cluster, root, names: [] };
+    registry.names.push(name);
+    registries.set(key, registry);
+  }
+  return [...registries.values()];
+}
+
+async function checkRegistry(
+  { cluster, root, names }: FollowedRegistry,
+  context: SearchContext,
+): Promise<Advice | undefined> {
+  const engine = await context.targets.context.engine();
+  const { id } = await engine.identify();
+  const agent = await withBriefSession(ensembleTarget(cluster), context, (session) => findAgent(session, id, root));
+  if (agent.state !== 'absent') return undefined;
+  const { network, isOnSwarm } = await readInternalAccess(engine, cluster);
+  const filter = agent.isUserManaged || isOnSwarm ? agent.filter : networkFilter([network]);
+  const command = startAgentCommand(filter, { root, cluster });
+  return advice`No agent is running to update the servers of ${names.join(', ')}. To start one: ${command}`;
+}

@@ -1,0 +1,58 @@
+/**
+ * The place of an automatic agent in the queue for the lease. Such an agent, which a command has started by itself,
+ * never competes with another one: it leaves instead of waiting for the user's, and as soon as any agent queues.
+ */
+import { hostname } from 'node:os';
+import { ZkdError } from '../../../errors.js';
+import type { ProcessIdentity } from '../../../runtime/process/process-info.js';
+import { joinPath, listChildNames, unlessMissing, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { acquireLease, readHolder, waitForSuccessor, type LeaderLease, type LeaseDetails } from './leader-lease.js';
+import { readStoredRules } from './stored-rules.js';
+
+export const isAutomaticHolder = (details: LeaseDetails): boolean => details['isAutomatic'] === true;
+
+const supersededError = (cause: string): ZkdError =>
+  new ZkdError('conflict', cause, { details: { reason: 'superseded' } });
+
+/** Rejects with the reason `superseded` if an agent of the user is ahead in the queue, or has stored its rules. */
+export async function acquireAutomaticLease(
+  session: ZooKeeperSession,
+  base: string,
+  signal: AbortSignal,
+  details: Pick<ProcessIdentity, 'startedAt'>,
+): Promise<LeaderLease> {
+  // After a restart of the servers, the previous session of this agent would keep the lease until it expires.
+  await removeAutomaticHolders(session, base, ({ pid, startedAt }) => {
+    return pid === process.pid && startedAt === details.startedAt;
+  });
+  const onWait = (leader: string): never => {
+    throw supersededError(`Another agent (${leader}) is running`);
+  };
+  const options = { details: { ...details, isAutomatic: true }, isLeaving: isAutomaticHolder };
+  const lease = await acquireLease(session, base, signal, onWait, options);
+  const { isStored } = await readStoredRules(session, base);
+  if (isStored) throw supersededError('Another agent has stored its rules');
+  return lease;
+}
+
+/** Never resolves. Rejects with the reason `superseded` as soon as another agent queues behind the lease. */
+export async function rejectOnSuccessor(session: ZooKeeperSession, lease: LeaderLease): Promise<never> {
+  await waitForSuccessor(session, lease);
+  throw supersededError('Another agent is taking over');
+}
+
+/** Removes the automatic agents of this machine for which `isGone` is true from the queue. */
+export async function removeAutomaticHolders(
+  session: ZooKeeperSession,
+  base: string,
+  isGone: (agent: ProcessIdentity) => boolean,
+): Promise<void> {
+  for (const name of await listChildNames(session, base)) {
+    const path = joinPath(base, name);
+    const { details } = await readHolder(session, path);
+    const { host, pid, startedAt } = details;
+    if (!isAutomaticHolder(details) || host !== hostname()) continue;
+    if (typeof pid !== 'number' || typeof startedAt !== 'string') continue;
+    if (isGone({ pid, startedAt })) await unlessMissing(session.delete(path));
+  }
+}
