@@ -8,6 +8,7 @@ import { afterAll, afterEach, beforeAll, expect, TestRunner, type RunnerTestCase
 import { readStatus, withRenderedSuggestions } from '../../src/cluster/index.js';
 import { openEngine, type Engine } from '../../src/engine/index.js';
 import { queryServer } from '../../src/zookeeper/index.js';
+import { stopBackgroundAgents } from './background-agents.js';
 import { clearTree } from './clear-tree.js';
 import { removeTestEnsemble, sharedEnsembleName, testEnsembleName } from './ensembles.js';
 import { IMAGE } from './images.js';
@@ -308,6 +309,7 @@ export function useEnsembles(): Ensembles {
     // A file's own afterEach hook runs before the one below.
     await dumpIfFailed(TestRunner.getCurrentTest());
     const removable = names.splice(0).filter((name) => !kept.has(name));
+    await stopBackgroundAgents(removable);
     if (engine) for (const name of removable) await removeTestEnsemble(engine, name);
   };
   beforeAll(async () => {
@@ -318,6 +320,7 @@ export function useEnsembles(): Ensembles {
     const isKept = failedTests.size > 0 && keepsFailed();
     for (const undo of undos.reverse()) if (!isKept) await undo().catch(() => undefined);
     if (!isKept) await removeAll();
+    await stopBackgroundAgents(shared);
     await engine?.close();
   });
   return {
@@ -347,6 +350,7 @@ export function useEnsembles(): Ensembles {
         'auto',
         ...settings,
       );
+      await stopBackgroundAgents([name]);
       await clearTree(cluster.connect, await docker('exec', `zkd-${name}-1`, 'cat', '/conf/zkd-super'));
       return { cluster };
     },

@@ -66,10 +66,10 @@ If other containers still use the network, nothing is removed unless you pass --
     return findEnsembleAgents(name, engine, store);
   }
 
-  /** Stops a detached agent if the data is gone. */
+  /** Stops a detached agent if the data is gone. Nobody has asked for an automatic one, and `up` starts it again. */
   async #settleAgent(agent: DetachedAgent, isDataKept: boolean): Promise<void> {
     const subject = `The detached agent (process ${agent.pid})`;
-    if (isDataKept) {
+    if (isDataKept && !agent.isAutomatic) {
       this.output.printInfo(`${subject} keeps running, and waits for the ensemble to return`);
     } else if (this.isDryRun) {
       this.output.printInfo(`${subject} would exit`);
