@@ -77,7 +77,7 @@ describe('containers ls --all', () => {
     expect(await listNames('--all --cluster zk')).toEqual(['api-1', 'api-2', 'web/one', 'stopped']);
     expect(await zkd('ls web --all --cluster zk --output name')).toMatchObject({
       stdout: 'web/one\nstopped\n',
-      stderr: containing('foreign is not registered: it belongs to ensemble "other"'),
+      stderr: expect.not.stringContaining('foreign') as string,
     });
   });
 

@@ -167,10 +167,12 @@ describe('the scope of containers rm', () => {
     await create('composed', { 'com.docker.compose.project': 'store' });
     await create('task', { 'com.docker.swarm.service.name': 'stack_web' });
     await create('manual', {});
-    const owners = ['root /special', 'outside:2181', 'ensemble "live"', 'project "store"', '"stack_web"', 'manual was'];
+    const owners = ['root /special', 'outside:2181', 'project "store"', '"stack_web"', 'manual was'];
     for (const exitCode of [0, 3]) {
       const result = await zkd('containers:rm web --force');
       for (const owner of owners) expect(result).toMatchObject({ exitCode, stderr: containing(owner) });
+      // The container of another ensemble only explains why nothing was found.
+      expect(result.stderr.includes('ensemble "live"')).toBe(exitCode === 3);
       expect(await listRemaining()).toEqual(['blog-1', 'composed', 'live', 'manual', 'outside', 'special', 'task']);
     }
     expect(await succeed('containers:rm web --force --root /special')).toMatchObject({ containers: ['special'] });

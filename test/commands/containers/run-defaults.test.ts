@@ -141,15 +141,14 @@ describe('the command of containers run', () => {
   );
 });
 
-describe('containers run without an agent', () => {
+describe('containers run, if it cannot start an agent,', () => {
   const START_AGENT = 'zkd containers agent --explicit --detach';
 
   it('says that nothing will be registered, and suggests the agent without starting it', async () => {
     const { exitCode, stderr } = await run('nginx:1.28');
     expect(exitCode).toBe(0);
     expect(stderr).toContain('No agent is running, so nothing will be registered');
-    expect(stderr).toContain(`next: ${START_AGENT}`);
-    expect(stderr).not.toContain('containers ls');
+    expect(stderr).toContain(`${START_AGENT} --filter network=zkd-zk`);
     expect(world.znodes.requests.filter(({ method }) => /^(create|set|transact)/.test(method))).toEqual([]);
   });
 
@@ -169,6 +168,7 @@ describe('containers run without an agent', () => {
     const openError = new ZkdError('zookeeper-unavailable', 'There is no quorum');
     const { exitCode, stderr } = await run('nginx:1.28', { openError });
     expect(exitCode).toBe(0);
-    expect(stderr).not.toContain('agent');
+    expect(stderr).toContain('Cannot check whether an agent is running: There is no quorum');
+    expect(stderr).not.toContain('No agent');
   });
 });

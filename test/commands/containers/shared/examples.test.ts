@@ -93,7 +93,7 @@ it.each(examples)('containers %s: %s', async (id, text) => {
   });
   const said =
     id === 'run'
-      ? (expect.stringMatching(/^Pulling [^]*\nnext: zkd containers (ls web|agent .*) --connect \S+\n$/) as string)
+      ? (expect.stringMatching(/^Pulling [^]*\nnext: zkd containers ls \w+ --connect \S+\n$/) as string)
       : '';
   const held = /^Without --persistent.*\nContainer "web-1" has exited, so its record is removed\n$/;
   expect([exitCode, stderr]).toEqual([0, isHeld ? expect.stringMatching(held) : said]);

@@ -36,10 +36,12 @@ describe('an agent', () => {
     expect(await register('--docker shop')).toEqual(['shop-web']);
   });
 
-  it('says what it has skipped, and how to include it', async () => {
+  it('does not warn about the containers of others, whose owner zkd names on request', async () => {
     const { stderr } = await world.succeed('containers:agent --explicit --once --cluster blue');
-    expect(stderr).toMatch(/shop-web: .*the ZooKeeper in shop-zookeeper-1.*zkd containers register/);
-    expect(stderr).toMatch(/zk-labelled: .*ensemble "zk".*zkd\.network=zkd-zk/);
+    expect(stderr).not.toContain('Warning');
+    const explain = async (name: string) => (await world.run(`containers:inspect ${name} --cluster blue`)).stderr;
+    expect(await explain('shop-web')).toContain('the ZooKeeper in shop-zookeeper-1');
+    expect(await explain('zk-labelled')).toContain('ensemble "zk"');
     await world.succeed('containers:register shop-web --service web --port 80 --persistent --cluster blue');
     expect(await register('--cluster blue')).toContain('shop-web');
   });
@@ -84,7 +86,7 @@ describe('a labelled container on the network of another ensemble', () => {
   it('gets a file only once it has been registered on purpose', async () => {
     const sync = () => world.succeed('config:sync shop --service web --path /app.env --cluster blue');
     const { files } = world.engine.container('zk-labelled');
-    expect((await sync()).stderr.match(/zk-labelled is skipped/g)).toHaveLength(1);
+    expect((await sync()).stderr).not.toContain('zk-labelled');
     expect(files.get('/app.env')).toBeUndefined();
     await world.succeed('containers:register zk-labelled --service web --port 80 --persistent --cluster blue');
     await sync();
@@ -128,13 +130,12 @@ it('containers rm does not suggest another project in place of a missing one', a
   });
 });
 
-it('containers ls on an empty registry summarizes the containers of other ZooKeepers', async () => {
+it('containers ls on an empty registry leaves out the containers of other ZooKeepers', async () => {
   await world.succeed('containers:rm web --force --cluster blue');
   await world.engine.removeContainer('blue-labelled', { force: true });
   await world.succeed('containers:agent --explicit --once --cluster blue');
-  const { stderr } = await world.succeed('containers:ls --cluster blue');
-  expect(stderr.match(/^Warning: .*/gm)).toEqual([expect.stringContaining('Skipped 2 containers')]);
-  expect((await world.succeed('containers:ls web --cluster blue')).stderr).toContain('shop-web is not registered');
+  for (const list of ['containers:ls', 'containers:ls web', 'containers:ls --all'])
+    expect((await world.succeed(`${list} --cluster blue`)).stderr).not.toContain('Warning');
 });
 
 it.each([

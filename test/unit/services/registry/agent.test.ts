@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, it, afterEach } from 'vitest';
 import { ZkdError } from '../../../../src/errors.js';
 import { runAgent, type AgentRules } from '../../../../src/services/registry/agent/agent.js';
 import type { AgentLogEntry } from '../../../../src/services/registry/agent/agent-log.js';
+import { agentLeasePath } from '../../../../src/services/registry/agent/leader-lease.js';
 import { formatRecord, parseRecord } from '../../../../src/services/registry/records/records.js';
 import { planRegisterOnce } from '../../../../src/services/registry/agent/register-once.js';
 import type { ContainerSpec } from '../../../../src/engine/index.js';
@@ -36,7 +37,7 @@ beforeEach(async () => {
 });
 afterEach(() => Promise.all(agents.map((agent) => agent.stop())));
 
-function start(rules: Partial<AgentRules> = {}) {
+function start(rules: Partial<AgentRules> = {}, automatic?: { readonly startedAt: string }) {
   const stop = new AbortController();
   const entries: AgentLogEntry[] = [];
   const sessions: ZooKeeperSession[] = [];
@@ -46,7 +47,7 @@ function start(rules: Partial<AgentRules> = {}) {
     return session;
   };
   const log = (entry: AgentLogEntry): void => void entries.push(entry);
-  const end = runAgent({ ...RULES, ...rules }, { engine, open, signal: stop.signal, log });
+  const end = runAgent({ ...RULES, ...rules }, { engine, open, signal: stop.signal, log, automatic });
   end.catch(() => undefined);
   const agent = {
     entries,
@@ -430,5 +431,51 @@ describe('an agent with secret variables', () => {
     const agent = start();
     await expect.poll(() => agent.messages('changed'), WAIT).toHaveLength(1);
     expect(metadataOf(id)).toEqual({});
+  });
+});
+
+describe('an automatic agent', () => {
+  const FILTER = ['network=app'];
+  const startAutomatic = (startedAt = '1') => start({ filter: FILTER }, { startedAt });
+  const readRules = async () => server.text(agentLeasePath((await engine.identify()).id, '/docker')) ?? '';
+  const registerOnce = async () => (await planRegisterOnce(RULES, engine, await openFakeSession(server))).apply();
+
+  it('stores no rules, and leaves its records to an agent that queues', async () => {
+    await run('one');
+    const automatic = startAutomatic();
+    await expectRecords('web/one IP:80');
+    expect(await readRules()).toBe('');
+    const own = start();
+    await automatic.end;
+    expect(automatic.sessions.map(({ state }) => state)).toEqual(['connected']);
+    await run('two');
+    await expectRecords('web/one IP:80', 'web/two IP:80');
+    expect(own.entries.filter(({ level }) => level === 'warning')).toEqual([]);
+    expect(await readRules()).not.toBe('');
+  });
+
+  it("leaves instead of standing by for the user's agent, also after that has exited", async () => {
+    await run('one');
+    const own = start();
+    await expectRecords('web/one IP:80');
+    await startAutomatic().end;
+    await own.stop();
+    await startAutomatic().end;
+    expect(registered()).toEqual([]);
+  });
+
+  it('is the only one left if two start at the same time', async () => {
+    const pair = ['1', '2'].map(startAutomatic);
+    await Promise.race(pair.map(({ end }) => end));
+    await run('one');
+    await expectRecords('web/one IP:80');
+  });
+
+  it('is replaced by a single pass', async () => {
+    await run('one');
+    const automatic = startAutomatic();
+    await expectRecords('web/one IP:80');
+    expect(await registerOnce()).toMatchObject({ registered: 1, problems: [] });
+    await automatic.end;
   });
 });

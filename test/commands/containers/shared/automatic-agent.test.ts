@@ -1,0 +1,135 @@
+/** Tests when the commands start an agent by themselves, and what they pass to it. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { FakeAgentProcesses } from '../../../fakes/fake-agent-processes.js';
+import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
+import { createReplicaWorld, type ReplicaWorld } from '../../../support/worlds/replica-world.js';
+
+useFakeHostPorts();
+
+const RUN = 'containers:run web:1 --service web --port 80';
+const STARTED = 'Started an agent for ensemble "zk" in the background (process 101)\n';
+const NO_AGENT = /No agent is running.*: zkd containers agent --explicit --detach --filter network=zkd-zk/;
+
+let world: ReplicaWorld;
+let agents: FakeAgentProcesses;
+let folder: string;
+beforeEach(async () => {
+  world = await createReplicaWorld(1);
+  agents = new FakeAgentProcesses();
+  folder = await mkdtemp(join(tmpdir(), 'zkd-agents-'));
+  return () => rm(folder, { recursive: true });
+});
+
+const run = (line: string, env: Record<string, string> = {}) =>
+  world.run(line, { agents, env: { XDG_STATE_HOME: folder, ...env } });
+
+describe.each([
+  RUN,
+  'containers:restart web --timeout 50ms',
+  'containers:rollout web --env A=1 --timeout 50ms',
+  'config:sync shop --service web --path /app.env --restart --timeout 50ms',
+  'lb:up web --image haproxy:2.6',
+  'cluster:up zk',
+  'cluster:start zk',
+])('%s', (line) => {
+  beforeEach(async () => {
+    await world.succeed('config:set shop/color blue');
+  });
+
+  it('starts an agent, and says so', async () => {
+    expect((await run(line)).stderr).toContain(STARTED);
+    expect(agents.started).toHaveLength(1);
+  });
+
+  it('suggests an agent for the ensemble instead with --no-agent', async () => {
+    expect((await run(`${line} --no-agent`)).stderr).toMatch(NO_AGENT);
+    expect(agents.started).toEqual([]);
+  });
+});
+
+describe('no agent is started', () => {
+  it.each([
+    ['in a dry run', `${RUN} --dry-run`],
+    ['in a dry run of cluster up', 'cluster:up zk --dry-run'],
+    ['for a job', 'containers:run --rm web:1 --dry-run'],
+    ['for a ZooKeeper that zkd does not manage', `${RUN} --name other --connect other:2181 --network zkd-zk`],
+    ['for an ensemble without services', 'cluster:up other --size 1 --client-port auto'],
+  ])('%s', async (_, line) => {
+    expect(await run(line)).toMatchObject({ exitCode: 0 });
+    expect(agents.started).toEqual([]);
+  });
+
+  it("if zkd is a container's main process", async () => {
+    agents.isMainProcess = () => true;
+    expect((await run(RUN)).stderr).toMatch(NO_AGENT);
+    expect(agents.started).toEqual([]);
+  });
+
+  it("while the user's agent runs", async () => {
+    await world.keepRegistered();
+    expect((await run(RUN)).stderr).not.toContain('agent');
+    expect(agents.started).toEqual([]);
+  });
+
+  it("after the user's agent has stored its rules, whose filter is suggested", async () => {
+    await world.succeed('containers:agent --once --filter label=team=shop');
+    expect((await run(RUN)).stderr).toMatch(/No agent is running.* --filter label=team=shop/);
+    expect(agents.started).toEqual([]);
+  });
+});
+
+describe('an automatic agent', () => {
+  it('gets only the target, the login and the root', async () => {
+    await run(`${RUN} --name app --root /apps`, { ZKD_AUTH: 'digest:app:s3cret', ZKD_PAYLOAD: 'none', TOKEN: 'a' });
+    const [{ argv, env } = { argv: [], env: {} }] = agents.started;
+    expect(argv).toEqual(['--explicit', '--no-color', '--root=/apps', '--filter=network=zkd-zk']);
+    expect(env).toMatchObject({ ZKD_CLUSTER: 'zk', ZKD_AUTH: 'digest:app:s3cret' });
+    for (const name of ['ZKD_PAYLOAD', 'TOKEN']) expect(env).not.toHaveProperty(name);
+  });
+
+  it('gets the file of the login instead of a variable that the command has ignored', async () => {
+    const file = join(folder, 'login');
+    await writeFile(file, 'digest:app:s3cret', { mode: 0o600 });
+    await run(`${RUN} --auth-file ${file}`, { ZKD_AUTH: 'digest:other:unused' });
+    expect(agents.started[0]?.argv).toContain(`--auth-file=${file}`);
+    expect(JSON.stringify(agents.started)).not.toMatch(/s3cret|unused/);
+  });
+
+  it('does not fail the command if it cannot start', async () => {
+    agents.onStart = async () => undefined;
+    const { exitCode, stderr } = await run(RUN);
+    expect(stderr).toContain('Cannot start an agent: The agent has exited');
+    expect(stderr).toMatch(NO_AGENT);
+    expect([exitCode, agents.running.size]).toEqual([0, 0]);
+  });
+
+  it.each([
+    ['containers:agent --stop', []],
+    ['containers:agent --once', []],
+    ['containers:agent --detach', [102]],
+    ['cluster:down zk --force', []],
+  ])('has exited after %s', async (line, running) => {
+    await run(RUN);
+    expect([...agents.running]).toEqual([101]);
+    expect(await run(line)).toMatchObject({ exitCode: 0 });
+    expect([...agents.running]).toEqual(running);
+  });
+});
+
+it("containers agent --stop names another user's agent", async () => {
+  await world.keepRegistered();
+  const { stdout, stderr } = await run('containers:agent --stop --json');
+  expect(stderr).toContain('is not one of your detached agents');
+  expect(JSON.parse(stdout)).toMatchObject({ changed: false, otherAgent: expect.stringContaining(`${process.pid}`) as string });
+});
+
+it('lb ls warns only while no agent is running', async () => {
+  await world.succeed('lb:up web --image haproxy:2.6');
+  expect((await run('lb:ls')).stderr).toMatch(NO_AGENT);
+  expect((await run('lb:ls', { ZKD_CLUSTER: 'other' })).stderr).not.toContain('agent');
+  await world.keepRegistered();
+  expect((await run('lb:ls')).stderr).not.toContain('agent');
+});
