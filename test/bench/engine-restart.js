@@ -29,7 +29,7 @@ async function measureRestarts(engine, zkdScript, rounds) {
   const env = { DOCKER_HOST: `unix://${engine.socket}`, ZKD_CLUSTER: 'zk', ZKD_CONNECT: '' };
   const zkd = (line, options) => engine.inside([process.execPath, zkdScript, ...line.split(' ')], { env, ...options });
   await zkd(`cluster up --size 1 --image ${IMAGE}`);
-  await zkd(`containers run --service web --port 80 ${IMAGE} -- sleep 3600`);
+  await zkd(`containers run --service web --port 80 --no-agent ${IMAGE} -- sleep 3600`);
   await engine.inside(['docker', 'update', '--restart', 'always', 'web-1'], { env });
   const agent = zkd('containers agent --explicit --json', { reject: false });
   const lines = on(createInterface({ input: agent.stdout }), 'line', { close: ['close'] });

@@ -54,7 +54,7 @@ export function inspectionBenches({ ensemble, zkd, zkdScript, rounds, image }) {
       const kazoo = findKazoo();
       await ensemble.up();
       await holdLock(cluster);
-      const replicas = ['--service', SERVICE, '--port', '80', '--replicas', '2'];
+      const replicas = ['--service', SERVICE, '--port', '80', '--replicas', '2', '--no-agent'];
       await zkd('containers', 'run', ...cluster, ...replicas, image, '--', 'sleep', '600');
       await start('containers', 'agent', '--explicit', '--json', ...cluster);
       const links = await Promise.all(PORTS.map((port) => openSlowLink({ host: '127.0.0.1', port }, ROUND_TRIP_MS)));
@@ -87,7 +87,7 @@ export function inspectionBenches({ ensemble, zkd, zkdScript, rounds, image }) {
     async logs() {
       await ensemble.up();
       const printLines = 'seq 1000; exec sleep 600';
-      const service = ['--service', SERVICE, '--port', '80', '--replicas', '3'];
+      const service = ['--service', SERVICE, '--port', '80', '--replicas', '3', '--no-agent'];
       await zkd('containers', 'run', image, ...service, ...cluster, '--', 'sh', '-c', printLines);
       await zkd('containers', 'agent', '--explicit', '--once', ...cluster);
       return compare({

@@ -21,7 +21,7 @@ it.each([
     const name = here.balancerName();
     const port = await freePort();
     const other = await freePort();
-    const args = ['lb', 'up', 'killed', '--name', name, '--image', 'zkd/haproxy:2.6', '--publish'];
+    const args = ['lb', 'up', 'killed', '--no-agent', '--name', name, '--image', 'zkd/haproxy:2.6', '--publish'];
     for (const publish of [port, other]) {
       expect(await here.endAt(call, [...args, String(publish)], 'SIGKILL')).toBe(137);
       expect(await succeed<UpDocument>([...args, String(port)], here.only)).toMatchObject({

@@ -3,7 +3,7 @@ import { isInterruption } from '../../errors.js';
 import { readInternalAccess } from '../../cluster/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { advice, type Advice } from '../../runtime/text/suggestion.js';
-import { findBalancers, type Balancer } from '../../services/balancer/index.js';
+import type { Balancer } from '../../services/balancer/index.js';
 import { findAgent, networkFilter, startAgentCommand } from '../../services/registry/index.js';
 import type { Targets } from '../target/targets.js';
 import { ensembleTarget, withBriefSession } from './brief-session.js';
@@ -19,14 +19,13 @@ interface FollowedRegistry {
   readonly names: string[];
 }
 
-/** Returns a warning for each such registry. If ZKD_CLUSTER is set, the other ensembles are somebody else's concern. */
-export async function describeUnattendedBalancers(context: SearchContext): Promise<Advice[]> {
-  const { env } = context.targets.context;
-  const balancers = await findBalancers(await context.targets.context.engine());
-  const selected = env['ZKD_CLUSTER'];
-  const registries = groupByRegistry(balancers).filter(({ cluster }) => !selected || cluster === selected);
+/** Returns a warning for each such registry. */
+export async function describeUnattendedBalancers(
+  balancers: readonly Balancer[],
+  context: SearchContext,
+): Promise<Advice[]> {
   const only = (error: unknown): boolean => !isInterruption(error);
-  const checks = registries.map((registry) =>
+  const checks = groupByRegistry(balancers).map((registry) =>
     checkRegistry(registry, context).catch(ignoreError('The list is valid without ZooKeeper', { only })),
   );
   return (await Promise.all(checks)).filter((warning) => warning !== undefined);

@@ -55,7 +55,11 @@ export interface BalancerSummary {
  * that are removed in the meantime. Also skips each balancer that a newer zkd created, and calls `onNewer` for it.
  */
 export async function listBalancers(engine: Engine, onNewer: (error: ZkdError) => void): Promise<BalancerSummary[]> {
-  const balancers = await findBalancers(engine, onNewer);
+  return describeBalancers(engine, await findBalancers(engine, onNewer));
+}
+
+/** Leaves out a balancer that has been removed meanwhile. */
+export async function describeBalancers(engine: Engine, balancers: readonly Balancer[]): Promise<BalancerSummary[]> {
   const described = balancers.map(async (balancer) => {
     try {
       return [await describeBalancer(engine, balancer)];

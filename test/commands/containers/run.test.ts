@@ -764,7 +764,10 @@ describe('containers run --wait', () => {
     expect(document).toMatchObject({
       error: {
         message: expect.stringContaining('were not all registered within 500 ms\n  web-2: it is unhealthy') as string,
-        suggestions: ['zkd containers agent --explicit --detach --filter network=zkd-zk --cluster zk', 'zkd containers ls web'],
+        suggestions: [
+          'zkd containers agent --explicit --detach --filter network=zkd-zk --cluster zk',
+          'zkd containers ls web',
+        ],
         details: {
           lacking: [
             { container: 'web-2', cause: 'it is unhealthy' },

@@ -61,8 +61,10 @@ describe("the log of the CI guide's job", () => {
     const chroot = { ZKD_CONNECT: `${connect}/jobs/7` };
     expect(await fail('containers agent', 3, chroot)).toContain('The chroot "/jobs/7" of the connection string');
 
-    const withoutAgent = await fail('containers run', 7, { ZKD_TIMEOUT: '1s' });
-    expect(withoutAgent).toMatch(/Warning: No agent is running.*containers agent --explicit --detach[^]*Error: /);
+    const withoutAgent = await runScript(`${findStep('containers run')} --no-agent --timeout 1s`);
+    broken.add(findStep('containers run'));
+    expect(withoutAgent.exitCode).toBe(7);
+    expect(withoutAgent.log).toMatch(/Warning: No agent is running.*containers agent --explicit --detach[^]*Error: /);
     await pass('containers agent');
     await pass('containers rm');
 

@@ -346,7 +346,11 @@ describe('containers run --wait', () => {
     const checked = await httpServerImage('checked');
     const health = ['--health-interval', '500ms', '--health-retries', '1', '--health-cmd'];
     const cases = [
-      { suffix: 'none', args: [image], messageParts: [/has no record below \S+, and no agent is running/] },
+      {
+        suffix: 'none',
+        args: ['--no-agent', image],
+        messageParts: [/has no record below \S+, and no agent is running/],
+      },
       { suffix: 'unwell', args: [...health, '["server", "no-such"]', checked], messageParts: ['is unhealthy'] },
       {
         suffix: 'ended',

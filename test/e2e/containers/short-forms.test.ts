@@ -25,7 +25,7 @@ it('two services start with little more than an image, are listed with --all, an
   const started = await zkd(['containers', 'run', `${shop}:1`, ...PROGRAM], options);
   expect(started).toMatchObject({
     exitCode: 0,
-    stderr: expect.stringContaining('next: zkd containers agent') as string,
+    stderr: expect.stringContaining('Started an agent for ensemble') as string,
   });
   await succeed(['containers', 'agent', '--once', '--filter', `name=${shop}`], options);
   expect(await zkd(['containers', 'run', '--name', blog, '-p', '81', HAPROXY, ...PROGRAM], options)).toMatchObject({

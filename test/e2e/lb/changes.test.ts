@@ -182,7 +182,7 @@ describe('custom lines', () => {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-lb-lines-'));
     here.ensembles.defer(() => rm(folder, { recursive: true }));
     const file = join(folder, 'haproxy.cfg');
-    const up = ['lb', 'up', 'lines', '--name', name, '--image', HAPROXY, '--haproxy-config', file];
+    const up = ['lb', 'up', 'lines', '--no-agent', '--name', name, '--image', HAPROXY, '--haproxy-config', file];
     const wrong = "Line 3 of the --haproxy-config file: unknown keyword 'colour' in 'frontend' section";
     const isRefused = { exitCode: 2, document: { error: { message: expect.stringContaining(wrong) as string } } };
     await writeFile(file, '# mine\nfrontend\n  colour green\n');

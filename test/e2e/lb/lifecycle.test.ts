@@ -121,7 +121,7 @@ describe('a balancer', () => {
     await expect(sendRequest(before)).rejects.toThrow();
     const second = here.balancerName();
     await expectFailure(
-      ['lb', 'up', 'life', '--name', second, '--publish', String(port), '--image', HAPROXY],
+      ['lb', 'up', 'life', '--name', second, '--publish', String(port), '--image', HAPROXY, '--no-agent'],
       { exitCode: 4, code: 'conflict', messageParts: [`127.0.0.1:${port} is already in use`] },
       here.only,
     );
@@ -129,7 +129,7 @@ describe('a balancer', () => {
     const { name: server } = at(servers, 0);
     const messageParts = ['is not a zkd balancer'];
     await expectFailure(
-      ['lb', 'up', 'life', '--name', server],
+      ['lb', 'up', 'life', '--name', server, '--no-agent'],
       { exitCode: 4, code: 'conflict', messageParts },
       here.only,
     );
@@ -138,7 +138,17 @@ describe('a balancer', () => {
 
   // The tests on the fake engine cover a kill at every call, and the soak tests cover more of them on a real engine.
   itInSoak('is completed by the next run after a kill, and leaves nothing behind after an interruption', async () => {
-    const args = ['lb', 'up', 'life', '--image', HAPROXY, '--publish', String(await freePort()), '--name'];
+    const args = [
+      'lb',
+      'up',
+      'life',
+      '--no-agent',
+      '--image',
+      HAPROXY,
+      '--publish',
+      String(await freePort()),
+      '--name',
+    ];
     expect(await here.endAt(/^POST .*\/start$/, [...args, name], 'SIGKILL')).toBe(137);
     await here.up('life', name, '--publish', String(port));
     expect(await answers()).toEqual(namesOf(servers));
@@ -176,7 +186,7 @@ describe('a balancer', () => {
 it('a balancer works for a service with no instance and an unusual name, and in TCP mode', async () => {
   const port = await freePort();
   const service = 'ödd name/with: %everything "quoted"';
-  const up = ['lb', 'up', service, '--publish', String(port), '--image', HAPROXY];
+  const up = ['lb', 'up', service, '--publish', String(port), '--image', HAPROXY, '--no-agent'];
   const { balancer } = await succeed<UpDocument>(up, here.only);
   here.ensembles.defer(() => docker('rm', '--force', '--volumes', balancer.name));
   expect(balancer).toMatchObject({ service, up: 0, total: 0 });

@@ -173,7 +173,9 @@ describe.each(TESTED)('what %s has stored:', (release) => {
     expect(synced.balancers).toMatchObject([
       { name, servers: { removed: ['127.0.9.4:80', '127.0.9.5:80'], held: [], servers: 1 } },
     ]);
-    expect(await succeed(['lb', 'up', 'web', '--name', name, '--hold', '2m'], connectOptions)).toMatchObject({
+    expect(
+      await succeed(['lb', 'up', 'web', '--no-agent', '--name', name, '--hold', '2m'], connectOptions),
+    ).toMatchObject({
       changed: true,
       balancer: { publish, checkPath: '/health', slots: 8, holdMs: 120_000 },
     });
@@ -322,7 +324,7 @@ describe.each(TESTED)('what %s has stored:', (release) => {
     const sample = readSample(`${release}/tls-balancer.json`, words);
     await recreateContainer(ensembles.engine, sample);
     expect(
-      await succeed(['lb', 'up', 'web', '--name', name, '--publish', String(other)], connectOptions),
+      await succeed(['lb', 'up', 'web', '--no-agent', '--name', name, '--publish', String(other)], connectOptions),
     ).toMatchObject({
       balancer: { certificate: { names: ['127.0.0.1'] } },
     });

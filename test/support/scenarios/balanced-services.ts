@@ -99,8 +99,9 @@ export function useBalancedServices() {
     },
     forget: (service: string, { name }: Pick<StartedServer, 'name'>): Promise<void> =>
       session.delete(`/docker/${service}/${name}`),
+    /** Starts no agent, because the tests write the records and synchronize the balancers themselves. */
     up: (service: string, name: string, ...args: string[]): Promise<UpDocument> =>
-      succeed<UpDocument>(['lb', 'up', service, '--name', name, '--image', HAPROXY, ...args], here.only),
+      succeed<UpDocument>(['lb', 'up', service, '--name', name, '--image', HAPROXY, '--no-agent', ...args], here.only),
     /** Starts `lb sync --watch`, and resolves once it is watching. `stop` sends Ctrl-C, and returns the exit code. */
     async watch(name: string, ...args: string[]) {
       const child = startZkd(['lb', 'sync', name, '--watch', ...args], here.only);

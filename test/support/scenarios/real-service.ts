@@ -15,6 +15,8 @@ import { KILLED, withFlags, type RunningAgent, type ServiceEnvironment } from '.
 
 const PROGRAM = new URL('./service-drill-program.pl', import.meta.url);
 const CHANGE = /^(PUT|DELETE) |^POST \/containers\/(create|.*\/(start|stop|restart|rename))$/;
+/** The scenarios start and stop their own agent, and check what happens without one. */
+const STARTS_AGENT = /^(containers (run|restart|rollout)|config sync|lb up|cluster (up|start))\b/;
 /** With this many requests, the chance to miss one of three servers is below one in a billion. */
 const SAMPLE_SIZE = 60;
 
@@ -22,7 +24,8 @@ type Ensembles = ReturnType<typeof useEnsembles>;
 
 async function runZkd(args: readonly string[], cwd: string, killAfter: number | undefined): Promise<CommandResult> {
   const proxy = killAfter === undefined ? undefined : await openCountingEngine();
-  const child = startZkd(withFlags(args, ['--json']), { cwd, env: proxy ? { DOCKER_HOST: proxy.url } : {} });
+  const flags = ['--json', ...(STARTS_AGENT.test(args.join(' ')) ? ['--no-agent'] : [])];
+  const child = startZkd(withFlags(args, flags), { cwd, env: proxy ? { DOCKER_HOST: proxy.url } : {} });
   let changes = 0;
   if (proxy)
     proxy.onResponse = async ({ what, status }) => {

@@ -123,13 +123,22 @@ it("containers agent --stop names another user's agent", async () => {
   await world.keepRegistered();
   const { stdout, stderr } = await run('containers:agent --stop --json');
   expect(stderr).toContain('is not one of your detached agents');
-  expect(JSON.parse(stdout)).toMatchObject({ changed: false, otherAgent: expect.stringContaining(`${process.pid}`) as string });
+  expect(JSON.parse(stdout)).toMatchObject({
+    changed: false,
+    otherAgent: expect.stringContaining(`${process.pid}`) as string,
+  });
 });
 
 it('lb ls warns only while no agent is running', async () => {
   await world.succeed('lb:up web --image haproxy:2.6');
   expect((await run('lb:ls')).stderr).toMatch(NO_AGENT);
-  expect((await run('lb:ls', { ZKD_CLUSTER: 'other' })).stderr).not.toContain('agent');
   await world.keepRegistered();
   expect((await run('lb:ls')).stderr).not.toContain('agent');
+});
+
+it('lb ls leaves out the balancers of ensembles other than that of ZKD_CLUSTER', async () => {
+  await world.succeed('lb:up web --image haproxy:2.6');
+  expect((await run('lb:ls --output name', { ZKD_CLUSTER: 'zk' })).stdout).toBe('zkd-lb-web\n');
+  const { stdout, stderr } = await run('lb:ls', { ZKD_CLUSTER: 'other' });
+  expect(stdout + stderr).not.toMatch(/zkd-lb-web|Warning/);
 });
