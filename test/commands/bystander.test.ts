@@ -156,7 +156,8 @@ async function findSelected(world: BystanderWorld, line: string): Promise<unknow
     tenants.add(tenantOfName(containers.find(({ id }) => id === subject)?.name ?? ''));
     throw stop;
   });
-  const { sessions } = await world.run(line, { openError: stop }, engine);
+  // The fake process of a detached agent opens no session.
+  const { sessions } = await world.run(line.replace('--explicit --detach', '--explicit'), { openError: stop }, engine);
   for (const server of sessions.flatMap(({ servers }) => servers)) tenants.add(tenantAt(server));
   return [...tenants].filter(Boolean);
 }

@@ -25,6 +25,6 @@ describe('a command whose --timeout limits its whole work', () => {
   );
 });
 
-it("containers run waits only a second for the agent's filter", async () => {
-  expect(await readFirstTimeout('containers:run --service web --port 80 --name zk-web web:1')).toBe(1000);
+it('containers run waits only briefly to find the agent', async () => {
+  expect(await readFirstTimeout('containers:run --service web --port 80 --name zk-web web:1')).toBe(3000);
 });

@@ -38,7 +38,7 @@ interface AgentInput {
 export async function buildAgentInput(subject: AgentSubject, host: AgentHost): Promise<AgentInput> {
   const { target, cluster, network, root } = subject;
   const { endpoint } = await host.targets.context.engine();
-  const flags = {
+  const flags: Record<string, string | undefined> = {
     root,
     filter: `network=${network}`,
     ...toEngineFlags(host.engineOptions),

@@ -120,7 +120,7 @@ export async function readInternalAccess(engine: Engine, name: string): Promise<
     const keys = await loadKeys(engine, observed);
     return keys && trustedCaCertificate(keys, security);
   };
-  return { network, connect: internalConnect, id, isOnSwarm: Boolean(settings.swarm), readCaCertificate };
+  return { network, connect: internalConnect, id, isOnSwarm: settings.swarm, readCaCertificate };
 }
 
 export const ENVIRONMENT_FORMATS = ['shell', 'dotenv', 'json', 'github'] as const;
