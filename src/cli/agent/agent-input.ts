@@ -1,6 +1,6 @@
 /**
- * Builds the flags and variables of an automatic agent. It outlives the command, and maybe a CI job, so it gets only the
- * target, the login and the root. The flags reach it in a message, and not as arguments of its process.
+ * Builds the flags and variables of an automatic agent. It outlives the command, and maybe a CI job, so it gets only
+ * the target, the login and the root. The flags reach it in a message, and not as arguments of its process.
  */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';

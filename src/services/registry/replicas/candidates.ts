@@ -75,7 +75,7 @@ export async function findCandidates(
   if (all.length === 0) return { instances: [], candidates: [], skipped, foreign };
   const path = agentLeasePath(view.engine.id, root);
   const agent = await findAgent(session, view.engine.id, root);
-  // An empty znode is left by an automatic agent, which never takes all containers, or by an agent of an earlier release.
+  // An empty znode is left by an agent of an earlier release, or by an automatic one, which takes only some containers.
   const isUnmanaged = identity !== undefined && identity.cluster === undefined;
   const hasHadAgent =
     agent.state !== 'absent' || agent.isUserManaged || (isUnmanaged && (await session.exists(path)) !== null);
