@@ -8,6 +8,7 @@ import { rejectServicesWithMembers } from '../../cli/flags/cluster/services.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
+import { noAgentFlag } from '../../cli/flags/services/agent.js';
 import { renderActions } from '../../cli/render/actions.js';
 import { startMembers, type ActionResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -52,6 +53,7 @@ export default class ClusterStart extends ClusterCommand<ClusterStartResult> {
     ...waitFlag,
     ...timeoutFlag({ default: '60s' }),
     ...advanced(verboseFlag),
+    ...noAgentFlag,
   };
 
   async run(): Promise<ClusterStartResult> {
@@ -61,8 +63,11 @@ export default class ClusterStart extends ClusterCommand<ClusterStartResult> {
     const members = repeatedValues(member);
     rejectServicesWithMembers(services, members);
     const context = await this.actionContext();
-    const result = await startMembers({ name, members, wait, timeoutMs }, context);
-    const woken = services ? await this.#wakeServices(name, { wait, timeoutMs }, context) : undefined;
+    const { result, woken } = await this.withServiceAgents(name, async () => ({
+      result: await startMembers({ name, members, wait, timeoutMs }, context),
+      woken: services ? await this.#wakeServices(name, timeoutMs, context) : undefined,
+    }));
+    if (woken && wait) await this.#awaitServices(name, woken, timeoutMs, context);
     this.output.print(renderActions(result, 'start', this.output.style.stdout));
     if (woken) this.#printServices(woken);
     this.output.suggestNext(cmd`zkd cluster status ${name}`);
@@ -71,14 +76,14 @@ export default class ClusterStart extends ClusterCommand<ClusterStartResult> {
     return { ...result, changed: result.changed || started.length > 0, services: { started, leftStopped } };
   }
 
-  async #wakeServices(
-    name: string,
-    { wait, timeoutMs }: { readonly wait: boolean; readonly timeoutMs: number },
-    context: ActionContext,
-  ): Promise<WokenServices> {
-    const { awaitServices, wakeServices } = await import('../../services/deployment/index.js');
-    const woken = await wakeServices(name, timeoutMs, context);
-    if (!wait || woken.replicas.length === 0) return woken;
+  async #wakeServices(name: string, timeoutMs: number, context: ActionContext): Promise<WokenServices> {
+    const { wakeServices } = await import('../../services/deployment/index.js');
+    return wakeServices(name, timeoutMs, context);
+  }
+
+  async #awaitServices(name: string, woken: WokenServices, timeoutMs: number, context: ActionContext): Promise<void> {
+    if (woken.replicas.length === 0) return;
+    const { awaitServices } = await import('../../services/deployment/index.js');
     const connection = await this.targets.connect(await this.targets.first(), { timeoutMs });
     const session = await connection.open({ signal: context.signal });
     try {
@@ -88,7 +93,6 @@ export default class ClusterStart extends ClusterCommand<ClusterStartResult> {
     } finally {
       await session.close();
     }
-    return woken;
   }
 
   #printServices({ started, leftStopped }: WokenServices): void {

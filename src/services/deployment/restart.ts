@@ -37,7 +37,6 @@ export async function planRestart(name: string, context: RestartContext): Promis
   const selection = await selectReplicas(name, context);
   const planned = buildSchedule(selection, context);
   const needsAgent = await isAgentRunning(context);
-  if (!needsAgent) context.observer.warn('No agent is running, so no container is registered after its restart');
   const { service, containers, skipped, drainedIds } = planned;
   const toPreview = (container: ContainerDetails): RestartedContainer => ({
     name: container.name,
