@@ -21,7 +21,7 @@ function colourClusterState(state: ClusterSummary['state'], style: Style): strin
 const VOLUMES_NOTE: Column<ClusterSummary> = {
   title: 'NOTE',
   isNote: true,
-  cell: ({ hasContainers }) => (hasContainers ? '' : 'only its volumes are left'),
+  cell: ({ state }) => (state === 'down' ? 'only its volumes are left' : ''),
 };
 
 export const clusterList = (
@@ -32,13 +32,13 @@ export const clusterList = (
   name: ({ name }) => name,
   columns: [
     { title: 'NAME', cell: ({ name }) => name },
-    { title: 'STATE', cell: ({ state, hasContainers }) => (hasContainers ? colourClusterState(state, style) : 'down') },
+    { title: 'STATE', cell: ({ state }) => colourClusterState(state, style) },
     { title: 'SIZE', dropOrder: 3, cell: ({ size }) => String(size) },
     { title: 'RUNNING', dropOrder: 2, cell: ({ running }) => String(running) },
     { ...imageColumn(({ image }) => image), dropOrder: 1 },
     { title: 'CONNECT', dropOrder: 5, cell: ({ connect }) => connect },
     { title: 'AGE', dropOrder: 4, cell: ({ createdAt }) => formatAgeSince(createdAt, now) },
-    ...(clusters.every(({ hasContainers }) => hasContainers) ? [] : [VOLUMES_NOTE]),
+    ...(clusters.some(({ state }) => state === 'down') ? [VOLUMES_NOTE] : []),
   ],
 });
 

@@ -20,9 +20,8 @@ export interface ClusterSummary {
   readonly running: number;
   readonly image: string;
   readonly connect: string;
-  readonly state: 'running' | 'partial' | 'stopped';
-  /** False if only its volumes are left. Its state is then `stopped`, but only `cluster up` can start it. */
-  readonly hasContainers: boolean;
+  /** It is `down` if only its volumes are left, so that only `cluster up` can start it. */
+  readonly state: 'running' | 'partial' | 'stopped' | 'down';
   /** When the oldest of its volumes and containers was created, or null if the engine does not report that. */
   readonly createdAt: string | null;
 }
@@ -95,8 +94,7 @@ function summarize(location: ClientLocation, latest: EnsembleRecord, ensemble: L
     running,
     image: record.image.used,
     connect: ids.map((id) => externalAddress(location, record, id)).join(','),
-    state: summarizeState(running, ids.length),
-    hasContainers: containers.length > 0,
+    state: containers.length === 0 ? 'down' : summarizeState(running, ids.length),
     createdAt: findCreationTime(ensemble),
   };
 }

@@ -43,8 +43,8 @@ zk    running  1     2        zookeeper:3.9  127.0.0.1:2181,127.0.0.1:2182  0s
     expect(stdout).toMatch(/^dev +stopped .*\ds\nzk +down .* only its volumes are left$/m);
     expect((await runJson('cluster:ls', [], world)).document).toMatchObject({
       clusters: [
-        { name: 'dev', state: 'stopped', hasContainers: true },
-        { name: 'zk', state: 'stopped', hasContainers: false },
+        { name: 'dev', state: 'stopped' },
+        { name: 'zk', state: 'down' },
       ],
     });
   });
@@ -59,7 +59,6 @@ zk    running  1     2        zookeeper:3.9  127.0.0.1:2181,127.0.0.1:2182  0s
           image: 'zookeeper:3.9',
           connect: '127.0.0.1:2181,127.0.0.1:2182',
           state: 'running',
-          hasContainers: true,
           createdAt: expect.stringMatching(/^\d{4}-\S+Z$/) as string,
         },
       ],

@@ -179,7 +179,6 @@ describe('an ensemble of three', () => {
       image,
       connect: cluster.connect,
       state: 'running',
-      hasContainers: true,
       createdAt: expect.stringMatching(/^\d{4}-.*Z$/) as string,
     });
     expect((await zkd(['cluster', 'ls', '--output', 'name'])).stdout.split('\n')).toContain(name);
@@ -259,7 +258,7 @@ describe('an ensemble of three', () => {
     expect(human).toMatchObject({ exitCode: 0, stdout: `${name}: down` });
     expect(await listResources(name)).toEqual({ ...ensembleResources(name, 3), containers: [], networks: [] });
     const { clusters } = await succeed<{ clusters: { name: string; state: string }[] }>(['cluster', 'ls']);
-    expect(clusters.find((entry) => entry.name === name)).toMatchObject({ state: 'stopped' });
+    expect(clusters.find((entry) => entry.name === name)).toMatchObject({ state: 'down' });
     await expectFailure(['cluster', 'run', name], {
       exitCode: 4,
       code: 'conflict',

@@ -110,7 +110,6 @@ it.each(inSoakWith('ensemble.json'))(
       image: IMAGE,
       connect,
       state: 'running',
-      hasContainers: true,
       createdAt: expect.stringMatching(/^\d{4}-.*Z$/) as string,
     });
     const { changed, plan, cluster } = await up(name);

@@ -12,7 +12,7 @@ import { asLine, loadStyle, PLAIN_STYLE } from '../../../src/cli/terminal/style.
 import type { Stat } from '../../../src/zookeeper/index.js';
 
 const NOW = new Date();
-const COMMON = { image: 'zookeeper:3.9', hasContainers: true, createdAt: null };
+const COMMON = { image: 'zookeeper:3.9', createdAt: null };
 const SUMMARIES: ClusterSummary[] = [
   { ...COMMON, name: 'dev', size: 1, running: 0, connect: '127.0.0.1:3181', state: 'stopped' },
   { ...COMMON, name: 'zk', size: 3, running: 3, connect: '127.0.0.1:2181', state: 'running' },
