@@ -1,6 +1,8 @@
+import { string as stringArg } from '@oclif/core/args';
 import { string } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { keyArgument } from '../../cli/flags/config/keys.js';
+import { joinKey } from '../../cli/input/key-operands.js';
 import { dataDocument, renderHex, isPrintable } from '../../cli/render/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { warnIfChrootIsMissing } from '../../cli/target/missing-chroot.js';
@@ -36,14 +38,17 @@ export default class ConfigGet extends SessionCommand<GetResult | DefaultValue> 
     { description: 'Store a value in a shell variable', command: 'url=$(<%= config.bin %> config get shop/db.url)' },
     {
       description: 'Print 5 if the key does not exist',
-      command: '<%= config.bin %> config get shop/pool.size --default 5',
+      command: '<%= config.bin %> config get shop pool.size --default 5',
     },
     {
       description: 'Also print the version, for "zkd config set --version"',
       command: '<%= config.bin %> config get shop.db.url --json',
     },
   ];
-  static override args = keyArgument;
+  static override args = {
+    ...keyArgument,
+    subkey: stringArg({ description: 'Rest of the key, if KEY is only the application.', ignoreStdin: true }),
+  };
   static override flags = {
     default: string({
       helpValue: 'VALUE',
@@ -55,19 +60,20 @@ export default class ConfigGet extends SessionCommand<GetResult | DefaultValue> 
   async run(): Promise<GetResult | DefaultValue> {
     const { args, flags } = await this.parse(ConfigGet);
     const { root } = flags;
+    const key = joinKey(args.key, args.subkey);
     try {
       const found = await this.sessions.run(async (session, signal) => {
         if (flags.default !== undefined) await warnIfChrootIsMissing(session, this.output);
-        return getKey(session, { root, key: args.key, signal });
+        return getKey(session, { root, key, signal });
       });
-      const { key, value, version, mtime } = found;
+      const { value, version, mtime } = found;
       await this.#printValue(value);
       const { data, base64 } = dataDocument(value);
-      return { key, value: data, base64, version, mtime };
+      return { key: found.key, value: data, base64, version, mtime };
     } catch (error) {
       if (flags.default === undefined || !hasReason(error, 'no-key')) throw error;
       await this.#printValue(Buffer.from(flags.default));
-      return { key: args.key, value: flags.default, base64: null, version: null, mtime: null, default: true };
+      return { key, value: flags.default, base64: null, version: null, mtime: null, default: true };
     }
   }
 

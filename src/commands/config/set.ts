@@ -2,24 +2,37 @@ import { boolean } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { keyArgument, valueArgument } from '../../cli/flags/config/keys.js';
 import { dataFlag, readData, versionFlag } from '../../cli/flags/znode/znode.js';
 import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/configuration-command.js';
+import { readAssignments } from '../../cli/input/key-operands.js';
 import { renderChangedKey } from '../../cli/render/configuration.js';
 import { findSecrets } from '../../services/configuration/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 
+interface ValueFlags {
+  readonly file?: string;
+  readonly trim: boolean;
+  readonly version?: number;
+}
+
 export default class ConfigSet extends ConfigurationCommand<ChangeDocument> {
   static override exits: readonly ExitCodeName[] = ['conflict', 'zookeeper-unavailable', 'denied', 'refused'];
   static override takesText = true;
   static override changes = true;
-  static override summary = 'Set the value of a key.';
-  static override description = `A key starts with the name of its application; dots or slashes separate its parts. The value is stored byte for byte, including a trailing newline from stdin or a file.
+  static override summary = 'Set the value of one or several keys.';
+  static override usage = 'config set (KEY [VALUE] | APP KEY=VALUE...)';
+  static override description = `A key starts with the name of its application; dots or slashes separate its parts. The value is stored byte for byte, including a trailing newline from stdin or a file. With KEY=VALUE, all keys are written or none.
 Pass a secret on stdin or with --file, because other users can see the arguments of a command.`;
   static override examples = [
     { description: 'Set a key', command: '<%= config.bin %> config set shop/db.url jdbc:postgresql://db/shop' },
+    {
+      description: 'Set several keys of an application at once',
+      command: '<%= config.bin %> config set shop LOG_LEVEL=debug pool.size=10',
+    },
     {
       description: 'Read a secret or a binary value from a file',
       command: '<%= config.bin %> config set shop/logo --file logo.png',
@@ -36,52 +49,50 @@ Pass a secret on stdin or with --file, because other users can see the arguments
 
   async run(): Promise<ChangeDocument> {
     const { args, flags } = await this.parse(ConfigSet);
-    const { key, value: argument } = args;
     const { root, version } = flags;
-    const repeatedFlags = flagsToRepeat(flags);
+    const words = repeatedValues(args.value);
+    const assignments = readAssignments(args.key, words);
+    if (assignments) this.#checkAssignmentFlags(assignments.size);
+    const values: ReadonlyMap<string, string | Buffer> =
+      assignments ?? new Map([[args.key, await this.#readValue(args.key, words[0], flags)]]);
+    const changes = Array.from(values, ([key, value]) => ({ key, value: Buffer.from(value), expected: version }));
+    const keys = [...values.keys()];
+    return this.sessions.run(async (session) => {
+      const [secret] = isFromStream(words[0]) ? [] : await findSecrets(session, { root, keys });
+      if (secret !== undefined) throw exposedSecretError(secret, flagsToRepeat(flags));
+      const result = await this.change(session, { root, changes });
+      const changedKeys = new Map(result.changed.map((changed) => [changed.key, changed]));
+      for (const key of keys) {
+        const changed = changedKeys.get(key);
+        this.output.summarize(changed ? renderChangedKey(changed, result.dryRun) : `${key}: already has this value`);
+      }
+      return result;
+    });
+  }
+
+  #checkAssignmentFlags(keyCount: number): void {
+    if (this.invocation.isExplicit('file')) throw new ZkdError('usage', '--file cannot be used with KEY=VALUE');
+    if (keyCount > 1 && this.invocation.isExplicit('version'))
+      throw new ZkdError('usage', '--version cannot be used with several keys: each key has its own version');
+  }
+
+  /** Returns the value of a single key, from its argument, stdin or a file. */
+  async #readValue(key: string, argument: string | undefined, flags: ValueFlags): Promise<Buffer> {
     const input = await readData(
       { data: argument, file: flags.file, isFileExplicit: this.invocation.isExplicit('file') },
       this.context.stdin,
     );
-    if (input === undefined) {
-      // In KEY=VALUE, the value may be a password.
-      const [name = key] = key.split('=');
-      throw new ZkdError('usage', 'No value was specified: pass VALUE, - for stdin, or --file', {
-        suggestions: [
-          cmd`zkd config set ${name} VALUE ${repeatedFlags}`,
-          cmd`zkd config set ${name} --file FILE ${repeatedFlags}`,
-        ],
-      });
-    }
-    const isFromStream = argument === undefined || argument === '-';
-    const value = isFromStream && flags.trim ? withoutLineBreak(input) : input;
+    if (input === undefined) throw missingValueError(key, flagsToRepeat(flags));
+    if (!isFromStream(argument)) return input;
+    if (flags.trim) return withoutLineBreak(input);
     // Editors and "echo" add a trailing line break. In a password it is rarely intended, and would make logins fail for
     // no visible reason.
-    if (isFromStream && !flags.trim && isSingleLine(input))
-      this.output.printInfo('The value ends with a line break; use --trim to remove it');
-    return this.sessions.run(async (session) => {
-      if (!isFromStream) {
-        const secrets = await findSecrets(session, { root, keys: [key] });
-        if (secrets.size > 0) throw exposedSecretError(key, repeatedFlags);
-        const intendedKey = guessIntendedKey(key, argument);
-        if (intendedKey !== undefined)
-          this.output.printWarning(
-            advice`The whole argument is the value of the key "${key}". If you mean the key "${intendedKey}", run: ${cmd`zkd config set ${intendedKey} VALUE ${repeatedFlags}`}`,
-          );
-      }
-      const result = await this.change(session, { root, changes: [{ key, value, expected: version }] });
-      const [changed] = result.changed;
-      this.output.summarize(changed ? renderChangedKey(changed, result.dryRun) : `${key}: already has this value`);
-      return result;
-    });
+    if (isSingleLine(input)) this.output.printInfo('The value ends with a line break; use --trim to remove it');
+    return input;
   }
 }
 
-/** Returns `APP/NAME` for the arguments `APP NAME=VALUE`. The padding of a Base64 value is no assignment. */
-function guessIntendedKey(key: string, value: string): string | undefined {
-  const name = /^[\w-]+(?:[./][\w-]+)*(?==[^=])/.exec(value)?.[0];
-  return name === undefined || key.includes('/') ? undefined : `${key}/${name}`;
-}
+const isFromStream = (argument: string | undefined): boolean => argument === undefined || argument === '-';
 
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
@@ -99,11 +110,22 @@ function withoutLineBreak(value: Buffer): Buffer {
 const isSingleLine = (value: Buffer): boolean => value.length > 1 && value.indexOf(LINE_FEED) === value.length - 1;
 
 /** Returns the flags that a suggestion has to repeat, so that the command keeps its meaning. */
-function flagsToRepeat(flags: { version?: number; trim: boolean }): string[] {
+function flagsToRepeat(flags: ValueFlags): string[] {
   return [
     ...(flags.version === undefined ? [] : ['--version', String(flags.version)]),
     ...(flags.trim ? ['--trim'] : []),
   ];
+}
+
+function missingValueError(key: string, repeatedFlags: readonly string[]): ZkdError {
+  // In KEY=VALUE, the value may be a password.
+  const [name = key] = key.split('=');
+  return new ZkdError('usage', 'No value was specified: pass VALUE, - for stdin, or --file', {
+    suggestions: [
+      cmd`zkd config set ${name} VALUE ${repeatedFlags}`,
+      cmd`zkd config set ${name} --file FILE ${repeatedFlags}`,
+    ],
+  });
 }
 
 function exposedSecretError(key: string, repeatedFlags: readonly string[]): ZkdError {

@@ -30,6 +30,11 @@ describe('config get --default', () => {
 });
 
 describe('config get', () => {
+  it('takes the application and the key as two arguments, but not two keys', async () => {
+    expect(await world.run('get', ['shop', 'db.url'])).toMatchObject({ stdout: 'jdbc:shop', exitCode: 0 });
+    expect(await world.run('get', ['shop/color', 'db.url'])).toMatchObject({ stdout: '', exitCode: 2 });
+  });
+
   it('prints only the value, for every spelling of the key', async () => {
     for (const key of ['shop/db.url', 'shop.db.url', 'shop/db/url']) {
       expect(await world.run('get', [key]), key).toMatchObject({

@@ -15,22 +15,59 @@ import { CONNECT } from '../../support/worlds/znode-world.js';
 
 useConfigKeys();
 
-describe('config set', () => {
-  it('stores NAME=VALUE after an application as it is, and suggests the key without showing the value', async () => {
-    const { exitCode, stderr } = await world.run('set', ['blog', 'db.url=hidden']);
-    expect([exitCode, textOf('/config/blog')]).toEqual([0, 'db.url=hidden']);
-    expect(stderr).toContain('zkd config set blog/db.url VALUE');
-    expect(stderr).not.toContain('hidden');
+describe('config set APP KEY=VALUE', () => {
+  it('writes each key, with all text after the first equals sign as its value', async () => {
+    const { exitCode, stdout } = await world.run('set', [
+      'shop',
+      'LOG_LEVEL=debug',
+      'db.url=a?b=c',
+      'color=blue',
+      'A=',
+    ]);
+    const values = ['LOG_LEVEL', 'db/url', 'color', 'A'].map((key) => textOf(`/config/shop/${key}`));
+    expect([exitCode, values]).toEqual([0, ['debug', 'a?b=c', 'blue', '']]);
+    expect(stdout).toMatch(/LOG_LEVEL: created.*db.url: changed.*color: already has this value/s);
+  });
+
+  it('writes no key if one is a secret, which must not be an argument', async () => {
+    const { exitCode, stderr } = await world.run('set', ['shop', 'color=red', 'secret.token=exposed1'], ALICE);
+    expect([exitCode, textOf('/config/shop/color')]).toEqual([12, 'blue']);
+    expect(stderr).not.toContain('exposed1');
+  });
+
+  it('writes no key if one is denied', async () => {
+    world.znodes.put('/config/shop/fixed', { data: 'old', acl: parseAcl('world:anyone:r') });
+    expect(await world.run('set', ['shop', 'color=red', 'fixed=new'])).toMatchObject({ exitCode: 11 });
+    expect(textOf('/config/shop/color')).toBe('blue');
+  });
+
+  it.each([
+    'shop color=red hidden',
+    'shop/db url=hidden color=red',
+    'color=red size=hidden',
+    'shop color=red size=hidden --version 0',
+    'shop color=hidden --file -',
+    'shop YWJjZGU=',
+  ])('rejects "%s" without a change, and without showing a value', async (line) => {
+    const { exitCode, stderr } = await world.run('set', line.split(' '), ALICE);
+    expect([exitCode, textOf('/config/shop/color')]).toEqual([2, 'blue']);
+    expect(stderr).not.toMatch(/hidden|YWJj/);
   });
 
   it.each([
     ['blog/options', 'mode=fast'],
+    ['blog.options', 'mode=fast'],
     ['blog', 'http://db/?mode=fast'],
+    ['blog', '/search/q=a'],
+    ['blog', '-Dmode=fast'],
     ['blog', 'YQ=='],
-  ])('does not suggest another key for %s %s', async (key, value) => {
-    expect(await world.run('set', [key, value])).toMatchObject({ exitCode: 0, stderr: '' });
+  ])('does not apply to %s %s', async (key, value) => {
+    expect(await world.run('set', [key, '--', value])).toMatchObject({ exitCode: 0, stderr: '' });
+    expect(textOf(`/config/${key.replace('.', '/')}`)).toBe(value);
   });
+});
 
+describe('config set', () => {
   it('creates and changes a key, and reports which it did', async () => {
     expect(await world.run('set', ['shop/db.user', 'me'])).toMatchObject({
       exitCode: 0,

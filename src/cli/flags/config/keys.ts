@@ -9,6 +9,7 @@ export const keyArgument = { key: key({ description: 'Name of the key, such as s
 export const valueArgument = {
   value: stringArg({
     description: 'Value as text, or - for stdin. Put "--" before other text that starts with a dash.',
+    multiple: true,
     ignoreStdin: true,
   }),
 };
