@@ -94,13 +94,10 @@ describe('--missing-ok', () => {
     expect(await run('containers:deregister web --missing-ok')).toMatchObject({ exitCode: 3 });
   });
 
-  it.each(['znode:rm /app/*', 'config:rm shop', 'cluster:rm zkd-zk-2'])(
-    'warns about the mistake in %s',
-    async (line) => {
-      const { exitCode, stderr } = await run(`${line} --missing-ok`);
-      expect([exitCode, stderr]).toEqual([0, expect.stringContaining('Warning:')]);
-    },
-  );
+  it.each(['znode:rm /app/*', 'config:rm shop'])('warns about the mistake in %s', async (line) => {
+    const { exitCode, stderr } = await run(`${line} --missing-ok`);
+    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('Warning:')]);
+  });
 });
 
 describe('cluster rm', () => {

@@ -18,7 +18,7 @@ import { hasEnsembleArgument } from '../flags/target/names.js';
 import { explainFailure } from '../hints/explain-failure.js';
 import { checkDryRunVariable } from '../input/dry-run-variable.js';
 import type { FlagDefinitions } from '../input/invocation.js';
-import { parseInput } from '../input/parse-input.js';
+import { parseInput, selectParsedArguments } from '../input/parse-input.js';
 import { rejectUnreadVariables } from '../input/unread-variables.js';
 import { readTarget } from '../output/target-flags.js';
 import { withRaisedLimit } from '../probe-limit.js';
@@ -29,6 +29,11 @@ import { Confirmations } from './confirmations.js';
 import { ReportingCommand } from './reporting-command.js';
 
 type Values = Record<string, unknown>;
+
+export interface ParsedValues {
+  readonly args: Values;
+  readonly flags: Values;
+}
 
 /** `Result` is the type of the command's JSON document: `--json` prints what `run()` returns. */
 export abstract class ZkdCommand<Result extends object> extends ReportingCommand {
@@ -65,7 +70,7 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
     await rejectUnreadVariables(invocation, env, this.#flagsOutsideInvocation);
     const { args = {}, strict, enableJsonFlag } = options;
     const input = {
-      args: shell?.adaptArguments({ ...args }, invocation) ?? args,
+      args: shell?.adaptArguments({ ...args }, invocation) ?? selectParsedArguments(args),
       flags: invocation.flags,
       strict,
       enableJsonFlag,
@@ -77,6 +82,10 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
     Object.assign(parsed.flags, this.resolveFlags(parsed.flags));
     this.input = { ...parsed.args, ...parsed.flags };
     output.suggestions.target = readTarget(invocation, env, shell?.target.forSuggestions);
+    const resolved = await this.resolveOperands(parsed);
+    Object.assign(parsed.args, resolved.args);
+    Object.assign(parsed.flags, resolved.flags);
+    this.input = { ...parsed.args, ...parsed.flags };
     for (const flag of await this.prepareTemplate(this.isChanging)) Object.assign(parsed.flags, { [flag]: true });
     // In a dry run, suggestions keep the form that has `--dry-run`.
     if (this.isDryRun) output.suggestions.isForShell = false;
@@ -97,13 +106,18 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
     return flags;
   }
 
+  /** Returns the arguments and flags that the operands stand for. It is called before the target is selected. */
+  protected async resolveOperands(parsed: ParsedValues): Promise<ParsedValues> {
+    return parsed;
+  }
+
   /** `--json`, which oclif handles itself, and the flags that a line of `znode shell` gets from the shell. */
   get #flagsOutsideInvocation(): string[] {
     const ofShell = Object.keys(this.context.shell?.target.flags ?? {});
     return this.jsonEnabled() ? [...ofShell, 'json'] : ofShell;
   }
 
-  #createTargets({ flags, args }: { readonly flags: Values; readonly args: Values }): Targets {
+  #createTargets({ flags, args }: ParsedValues): Targets {
     const { context, invocation, output } = this;
     return new Targets({
       context,

@@ -3,11 +3,13 @@ import { explicitName } from '../../cluster/index.js';
 import type { UpContext } from '../../cluster/index.js';
 import type { ActionContext } from '../../action-context.js';
 import { ZkdError } from '../../errors.js';
-import { ZkdCommand } from './base-command.js';
+import { ZkdCommand, type ParsedValues } from './base-command.js';
 import type { Failure } from '../failure.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { repeatedValues } from '../flags/common/repeated.js';
 import { clusterFlag } from '../flags/target/cluster.js';
 import { engineFlags } from '../flags/target/engine.js';
+import { readMemberOperands } from '../input/member-operands.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { ACCESS_SETTINGS } from '../../servers/remotes/index.js';
 import { formatConnectString } from '../../zookeeper/index.js';
@@ -22,6 +24,17 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
   static override baseFlags = { ...ZkdCommand.baseFlags, ...clusterFlag, ...engineFlags };
 
   #hasNamedEngine = false;
+
+  /** Separates NAME from the members after it, and adds those to the values of `--member`. */
+  protected override async resolveOperands({ args, flags }: ParsedValues): Promise<ParsedValues> {
+    if (!('member' in this.ctor.args)) return { args, flags };
+    const words = repeatedValues(args['member'] as string[] | undefined);
+    const { invocation, output, context } = this;
+    const operandContext = { invocation, output, env: context.env, engine: () => this.engine() };
+    const { name, members } = await readMemberOperands(words, operandContext);
+    const member = [...new Set([...members, ...repeatedValues(flags['member'])])];
+    return { args: { name, member: undefined }, flags: members.length > 0 ? { ...flags, member } : flags };
+  }
 
   protected override async toFailure(error: Error): Promise<Failure<Suggestion>> {
     const { invocation, argv, context, output } = this;

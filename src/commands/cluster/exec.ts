@@ -6,7 +6,7 @@ import { memberFlag } from '../../cli/flags/cluster/member.js';
 import { runInMember, type ExecResult } from '../../cli/shared/run-in-container.js';
 import { adaptCommand, findExecTarget } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 export default class ClusterExec extends ClusterCommand<ExecResult> {
   static override baseFlags = { ...ClusterCommand.baseFlags, ...childFlags };
@@ -55,6 +55,15 @@ export default class ClusterExec extends ClusterCommand<ExecResult> {
       input: flags.interactive,
     };
     const { context, output, childReport } = this;
-    return runInMember(target, request, { context, output, childReport });
+    const result = await runInMember(target, request, { context, output, childReport });
+    if (result.startError !== null) await this.#suggestQuery(command[0], result);
+    return result;
+  }
+
+  async #suggestQuery(program: string, { cluster, member }: ExecResult): Promise<void> {
+    const { isSupportedWord } = await import('../../operations/top/index.js');
+    if (!isSupportedWord(program)) return;
+    const query = cmd`zkd cluster query ${program} ${cluster} --member ${member}`;
+    this.output.printWarning(advice`"${program}" is a four-letter word, not a program. To send it, run: ${query}`);
   }
 }

@@ -5,7 +5,7 @@ import { externalServerFlags } from '../../cli/flags/target/external-servers.js'
 import { clusterOrServersArgument } from '../../cli/flags/target/cluster.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
-import { membersFlag } from '../../cli/flags/cluster/member.js';
+import { membersArgument, membersFlag } from '../../cli/flags/cluster/member.js';
 import { probeTimeoutFlag } from '../../cli/flags/common/wait.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { describeEngineAvailability, describeIdleEnsemble, lineDocuments, renderLines } from '../../cli/render/logs.js';
@@ -42,14 +42,14 @@ For a ZooKeeper that zkd does not manage, pass --docker, --kube, --connect or th
     { description: 'Show the last 20 lines of each member', command: '<%= config.bin %> cluster logs zk --tail 20' },
     {
       description: 'Show the last ten minutes of one member',
-      command: '<%= config.bin %> cluster logs zk --member 2 --since 10m',
+      command: '<%= config.bin %> cluster logs zk 2 --since 10m',
     },
     {
       description: 'Save logs, configuration and status for a bug report, without secrets',
       command: '<%= config.bin %> cluster logs zk --export zk-logs',
     },
   ];
-  static override args = clusterOrServersArgument;
+  static override args = { ...clusterOrServersArgument, ...membersArgument };
   static override flags = {
     ...membersFlag,
     ...logFlags('member'),

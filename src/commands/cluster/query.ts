@@ -1,4 +1,5 @@
 import { string as stringArg } from '@oclif/core/args';
+import type { ParsedValues } from '../../cli/base/base-command.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { setExitCode } from '../../cli/exit-code.js';
 import { clusterArgument } from '../../cli/flags/target/cluster.js';
@@ -17,6 +18,7 @@ import {
   findTargets,
   identifyRemainingTargets,
   isResettingWord,
+  isSupportedWord,
   planQuery,
   selectTargets,
   suggestAllowingWords,
@@ -48,7 +50,11 @@ crst and srst require a confirmation, because they reset counters that your moni
     { description: 'Print the metrics of one member', command: '<%= config.bin %> cluster query mntr --member 1' },
   ];
   static override args = {
-    word: stringArg({ description: 'Word to send, such as srvr, mntr or conf.', required: true, ignoreStdin: true }),
+    word: stringArg({
+      description: 'Word to send, such as srvr, mntr or conf. It can also follow NAME.',
+      required: true,
+      ignoreStdin: true,
+    }),
     ...clusterArgument,
   };
   static override flags = { member: withoutVariable(membersFlag.member), ...yesFlag, ...dryRunFlag };
@@ -56,6 +62,13 @@ crst and srst require a confirmation, because they reset counters that your moni
   /** Whether the word resets counters. */
   protected override get isChanging(): boolean {
     return isResettingWord(String(this.input['word']));
+  }
+
+  /** If both arguments are four-letter words, the first one is sent. */
+  protected override async resolveOperands({ args, flags }: ParsedValues): Promise<ParsedValues> {
+    const { word, name = '' } = args as { readonly word: string; readonly name?: string };
+    const isNameFirst = !isSupportedWord(word) && isSupportedWord(name);
+    return { args: isNameFirst ? { word: name, name: word } : args, flags };
   }
 
   async run(): Promise<QueryResult> {

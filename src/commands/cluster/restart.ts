@@ -3,7 +3,7 @@ import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { explicitClusterArgument } from '../../cli/flags/target/cluster.js';
 import { ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
-import { membersFlag } from '../../cli/flags/cluster/member.js';
+import { membersArgument, membersFlag } from '../../cli/flags/cluster/member.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { timeoutFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
@@ -23,10 +23,10 @@ An ensemble with only one or two voting members is unavailable meanwhile.`;
     { description: 'Restart all members', command: '<%= config.bin %> cluster restart zk' },
     {
       description: 'Restart one member, and wait up to two minutes for it',
-      command: '<%= config.bin %> cluster restart zk --member 2 --timeout 2m',
+      command: '<%= config.bin %> cluster restart zk 2 --timeout 2m',
     },
   ];
-  static override args = explicitClusterArgument;
+  static override args = { ...explicitClusterArgument, ...membersArgument };
   static override flags = {
     ...membersFlag,
     force: boolean({

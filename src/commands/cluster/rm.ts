@@ -3,11 +3,10 @@ import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { explicitClusterArgument } from '../../cli/flags/target/cluster.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
-import { membersFlag } from '../../cli/flags/cluster/member.js';
+import { membersArgument, membersFlag } from '../../cli/flags/cluster/member.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { mentionDeletedCopies, mentionDeletedData, renderRemoval } from '../../cli/render/actions.js';
-import { warnIfContainerName } from '../../cli/target/container-name.js';
 import { removeContainers, type RemovalResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { missingOkFlag } from '../../cli/flags/common/missing-ok.js';
@@ -22,15 +21,15 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
     { description: 'Remove a stopped ensemble, and keep its data', command: '<%= config.bin %> cluster rm zk' },
     {
       description: 'Remove the container of a running member',
-      command: '<%= config.bin %> cluster rm zk --member 2 --force',
+      command: '<%= config.bin %> cluster rm zk 2 --force',
     },
   ];
-  static override args = explicitClusterArgument;
+  static override args = { ...explicitClusterArgument, ...membersArgument };
   static override flags = {
     ...membersFlag,
     force: boolean({ char: 'f', summary: 'Also remove running containers.' }),
     volumes: boolean({ summary: 'Also remove the data volumes.' }),
-    ...missingOkFlag('the ensemble, or a container of --member,'),
+    ...missingOkFlag('the ensemble, or the container of a member,'),
     ...dryRunFlag,
     ...advanced({ ...ignoredYesFlag, ...verboseFlag }),
   };
@@ -46,10 +45,7 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
     const result = await this.allowMissing({ reason }, () =>
       removeContainers(request, { ...context, show: this.changeOptions.show }),
     );
-    if (!result) {
-      await warnIfContainerName(name, this.targets, this.output);
-      return { cluster: name, changed: false, members: [], volumes: [], kept: [], dryRun, tookMs: 0 };
-    }
+    if (!result) return { cluster: name, changed: false, members: [], volumes: [], kept: [], dryRun, tookMs: 0 };
     const deletion = members.length > 0 ? mentionDeletedCopies(result, volumes) : mentionDeletedData(result, volumes);
     this.output.print(renderRemoval(result) + deletion);
     return result;

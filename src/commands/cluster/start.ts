@@ -1,7 +1,7 @@
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
-import { membersFlag } from '../../cli/flags/cluster/member.js';
+import { membersArgument, membersFlag } from '../../cli/flags/cluster/member.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
@@ -23,7 +23,7 @@ export default class ClusterStart extends ClusterCommand<ActionResult> {
       command: '<%= config.bin %> cluster start zk --member 1 --member 2 --timeout 2m',
     },
   ];
-  static override args = clusterArgument;
+  static override args = { ...clusterArgument, ...membersArgument };
   static override flags = { ...membersFlag, ...waitFlag, ...timeoutFlag({ default: '60s' }), ...advanced(verboseFlag) };
 
   async run(): Promise<ActionResult> {

@@ -3,7 +3,7 @@ import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { explicitClusterArgument } from '../../cli/flags/target/cluster.js';
 import { ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
-import { membersFlag } from '../../cli/flags/cluster/member.js';
+import { membersArgument, membersFlag } from '../../cli/flags/cluster/member.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { renderActions } from '../../cli/render/actions.js';
@@ -24,7 +24,7 @@ With --member, the command refuses to stop members that the quorum needs, unless
       command: '<%= config.bin %> cluster stop zk --member 2 --force',
     },
   ];
-  static override args = explicitClusterArgument;
+  static override args = { ...explicitClusterArgument, ...membersArgument };
   static override flags = {
     ...membersFlag,
     force: boolean({ summary: 'Stop the members even if this loses the quorum, or data that exists only in memory.' }),

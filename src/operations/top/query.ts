@@ -15,21 +15,22 @@ const RESET_WORDS: ReadonlyMap<string, string> = new Map([
 const SUPPORTED_WORDS = [...CHEAP_WORDS, ...LISTING_WORDS, ...RESET_WORDS.keys()].toSorted();
 const MAX_CONCURRENT_SERVERS = 9;
 
+export const isSupportedWord = (word: string): boolean => SUPPORTED_WORDS.includes(word);
 export const isResettingWord = (word: string): boolean => RESET_WORDS.has(word);
 
 /** Throws unless the word can be sent. ZooKeeper would log an unknown word as an oversized request. */
-export function checkWord(word: string, nextArgument = ''): void {
-  if (SUPPORTED_WORDS.includes(word)) return;
-  if (SUPPORTED_WORDS.includes(nextArgument))
-    throw new ZkdError('usage', `Put "${nextArgument}" before the name of the ensemble`);
-  if (word === 'stmk') {
+export function checkWord(word: string, otherArgument?: string): void {
+  if (isSupportedWord(word)) return;
+  const candidates = otherArgument === undefined ? [word] : [word, otherArgument];
+  if (candidates.includes('stmk')) {
     throw new ZkdError('usage', 'zkd does not send "stmk": it requires a binary trace mask, and changes the server', {
       suggestions: ["Use the AdminServer's command set_trace_mask"],
     });
   }
-  const similar = findSimilarWords(word.toLowerCase(), SUPPORTED_WORDS).map((other) => `Did you mean ${other}?`);
-  throw new ZkdError('usage', "The first argument is not one of ZooKeeper's four-letter words", {
-    suggestions: [...similar.slice(0, 1), `Use one of ${SUPPORTED_WORDS.join(', ')}`],
+  const similar = candidates.flatMap((candidate) => findSimilarWords(candidate.toLowerCase(), SUPPORTED_WORDS));
+  const guesses = similar.slice(0, 1).map((other) => `Did you mean ${other}?`);
+  throw new ZkdError('usage', "No argument is one of ZooKeeper's four-letter words", {
+    suggestions: [...guesses, `Use one of ${SUPPORTED_WORDS.join(', ')}`],
   });
 }
 

@@ -226,6 +226,12 @@ describe('cluster exec', () => {
     expect(progress.filter((step) => step === 'read')).toHaveLength(3);
   });
 
+  it('suggests cluster query for a four-letter word that is no program', async () => {
+    world.engine.onAttach = () => () => 'OCI runtime exec failed: not found';
+    const { stderr } = await runCommand('cluster:exec', ['zk', '--member', '1', '--', 'mntr'], world);
+    expect(stderr).toContain('zkd cluster query mntr zk --member 1');
+  });
+
   it.each([
     ['not found', 127],
     ['permission denied', 126],

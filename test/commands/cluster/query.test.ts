@@ -15,7 +15,7 @@ const query = (line: string, options?: RunOptions) => world.run('cluster:query',
 const sent = (word: string): string[] => world.members.queries.filter((entry) => entry.startsWith(word));
 
 describe('cluster query', () => {
-  it.each(['srvr zk', 'srvr'])('"%s" starts each line with its member', async (line) => {
+  it.each(['srvr zk', 'zk srvr', 'srvr'])('"%s" starts each line with its member', async (line) => {
     const { stdout, exitCode } = await query(line);
     expect(exitCode).toBe(0);
     expect(stdout.match(/^\S+ \| Mode/gm)).toEqual(['member-1 | Mode', 'member-2 | Mode', 'member-3 | Mode']);
@@ -54,7 +54,8 @@ describe('cluster query', () => {
 
   it.each([
     ['mnrt zk', 2, 'Did you mean mntr?'],
-    ['zk mntr', 2, 'Put "mntr" before the name'],
+    ['zk mnrt', 2, 'Did you mean mntr?'],
+    ['zk srst', 2, '--yes'],
     ['stmk zk', 2, 'set_trace_mask'],
     ['ruok zk --connect zoo:2181', 2, '--connect cannot be used with an ensemble name'],
     ['ruok zk --member 7', 3, 'Member 7 does not exist'],

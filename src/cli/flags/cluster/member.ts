@@ -1,4 +1,5 @@
-/** Flags that select members of an ensemble. */
+/** Flags and arguments that select members of an ensemble. */
+import { string as stringArg } from '@oclif/core/args';
 import { custom } from '@oclif/core/flags';
 import { parseContainerName } from '../../../cluster/index.js';
 import { parseWholeNumber } from '../../../runtime/text/quantities.js';
@@ -7,10 +8,12 @@ import { parseBranchName } from '../../../zookeeper/files/index.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { filesFlags } from './data-origin.js';
 
+export const parseMemberId = (input: string): number => parseWholeNumber(input, 'Member', 1, 255);
+
 /** Parses the id of a member. If the input is the name of a member's container, the error suggests that member's id. */
 async function parseMember(input: string, _context: unknown, flag: { readonly name: string }): Promise<number> {
   const member = parseContainerName(input);
-  if (!member) return parseWholeNumber(input, 'Member', 1, 255);
+  if (!member) return parseMemberId(input);
   throw invalidValue('Member', input, 'the id of the member, not the name of its container', {
     suggestions: [advice`Use ${cmd`--${flag.name} ${member.id}`} with ensemble "${member.cluster}"`],
   });
@@ -25,6 +28,15 @@ export const membersFlag = {
     helpValue: 'ID',
     summary: 'Select only this member. Can be repeated.',
   })(),
+};
+
+/** The members after NAME. `ClusterCommand` adds them to the values of {@link membersFlag}. */
+export const membersArgument = {
+  member: stringArg({
+    description: 'Number or container name of a member. A container name needs no NAME. [default: all]',
+    multiple: true,
+    ignoreStdin: true,
+  }),
 };
 
 /** Selects one member. */
