@@ -5,6 +5,7 @@ import { rootFlag, tagFilterFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { describeEmptyRegistry, type EmptyRegistry } from '../../cli/render/empty-registry.js';
 import { describeUnregistered } from '../../cli/render/unregistered.js';
+import { findSelectedContainer, selectRecordsOf } from '../../cli/shared/named-listing.js';
 import { NO_EXPLANATION, readListing, type RegistryListing } from '../../cli/shared/registry-listing.js';
 import { warnIfChrootIsMissing } from '../../cli/target/missing-chroot.js';
 import { ZkdError } from '../../errors.js';
@@ -45,7 +46,9 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     { description: 'Include the containers without a record', command: '<%= config.bin %> containers ls --all' },
     { description: 'List the instances with a tag', command: '<%= config.bin %> containers ls --tag blue' },
   ];
-  static override args = { service: stringArg({ description: 'Service to list. [default: all]', ignoreStdin: true }) };
+  static override args = {
+    service: stringArg({ description: 'Service or container to list. [default: all]', ignoreStdin: true }),
+  };
   static override flags = {
     all: boolean({ char: 'a', summary: 'Also list the containers without a record, with the reason.' }),
     ...outputFlag,
@@ -88,6 +91,8 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
   async #list(session: ZooKeeperSession, query: RegistryQuery, isAll: boolean): Promise<ExplainedListing> {
     const listing = await readListing(session, query, this.engineView(), this.output);
     const { registrations } = listing;
+    const ofContainer = await this.#listContainer(session, listing, query, isAll);
+    if (ofContainer) return ofContainer;
     if (registrations.length === 0) await warnIfChrootIsMissing(session, this.output);
     const found = isAll
       ? await this.#listAll(session, listing, query)
@@ -96,6 +101,27 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     // This reads every record, and only the text names the other services.
     const otherServices = mayBeMistyped && !this.output.isJson ? await listServices(session, query.root) : [];
     return { ...found, registrations, otherServices };
+  }
+
+  /** Returns undefined unless the name is that of a container that has rows, instead of a service. */
+  async #listContainer(
+    session: ZooKeeperSession,
+    ofService: RegistryListing,
+    { root, service }: RegistryQuery,
+    isAll: boolean,
+  ): Promise<ExplainedListing | undefined> {
+    const container = service === undefined ? undefined : findSelectedContainer(service, ofService);
+    if (!container) return undefined;
+    const listing = await readListing(session, { root }, Promise.resolve(ofService.view), this.output);
+    const registrations = selectRecordsOf(container, listing.registrations);
+    const needsCause = isAll && registrations.length === 0;
+    const found = needsCause
+      ? await this.#listAll(session, listing, { root })
+      : { ...NO_EXPLANATION, rows: registrations };
+    const rows = selectRecordsOf(container, found.rows);
+    if (rows.length === 0) return undefined;
+    const unregistered = found.unregistered.filter((entry) => entry.container === container.name);
+    return { ...found, rows, registrations, unregistered, otherServices: [] };
   }
 
   async #listAll(session: ZooKeeperSession, listing: RegistryListing, query: RegistryQuery): Promise<Rows> {

@@ -1,9 +1,8 @@
-import { string as stringArg } from '@oclif/core/args';
 import { boolean, option, string } from '@oclif/core/flags';
-import { rootFlag, tagFilterFlag } from '../../cli/flags/services/registry.js';
+import { replicasArgument, rootFlag, tagFilterFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { minCountFlag } from '../../cli/flags/common/wait.js';
-import { readListing } from '../../cli/shared/registry-listing.js';
+import { NamedListing } from '../../cli/shared/named-listing.js';
 import { InstanceCheck, toResolvedInstance, type ResolvedInstance } from '../../cli/shared/usable-instances.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -44,9 +43,7 @@ The address is a TCP port, unless the service has only UDP ports or you pass --t
       command: '<%= config.bin %> containers resolve web --strategy hash --key alice',
     },
   ];
-  static override args = {
-    service: stringArg({ description: 'Name of the service.', required: true, ignoreStdin: true }),
-  };
+  static override args = replicasArgument;
   static override flags = {
     all: boolean({ env: 'ZKD_ALL', summary: 'Print every usable instance.' }),
     wait: boolean({
@@ -74,22 +71,24 @@ The address is a TCP port, unless the service has only UDP ports or you pass --t
     if (strategy !== 'hash' && this.invocation.isExplicit('key'))
       throw new ZkdError('usage', '--key requires --strategy hash', { suggestions: ['--strategy hash'] });
     if (strategy === 'hash' && key === undefined) throw new ZkdError('usage', '--strategy hash requires --key');
-    const query = { root, service };
-    const check = new InstanceCheck(
-      { service, minCount: flags['min-instances'] ?? 1, tags, isWaiting: flags.wait },
+    const minCount = flags['min-instances'] ?? 1;
+    const listing = new NamedListing(
+      { root, name: service, minCount },
       {
-        read: (session) => readListing(session, query, this.engineView(), this.output),
-        explain: (session, listing) => this.reportUnregistered(session, listing, query),
         output: this.output,
+        view: () => this.engineView(),
+        explain: (...request) => this.reportUnregistered(...request),
       },
     );
+    const check = new InstanceCheck({ service, minCount, tags, isWaiting: flags.wait }, listing);
     const choose = async (
       candidates: readonly Registration[],
       session: ZooKeeperSession,
-    ): Promise<AddressedRegistration[]> =>
-      flags.all
-        ? selectUsable(candidates)
-        : [await chooseInstance(service, candidates, { strategy, key, tags }, { session, root })];
+    ): Promise<AddressedRegistration[]> => {
+      if (flags.all) return selectUsable(candidates);
+      if (listing.isContainer) return selectUsable(candidates).slice(0, 1);
+      return [await chooseInstance(service, candidates, { strategy, key, tags }, { session, root })];
+    };
     const resolveNow = async (session: ZooKeeperSession): Promise<AddressedRegistration[]> => {
       const candidates = await check.run(session);
       if (candidates instanceof ZkdError) throw candidates;

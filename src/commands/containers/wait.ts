@@ -1,18 +1,11 @@
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { minCountFlag, timeoutFlag } from '../../cli/flags/common/wait.js';
 import { replicasArgument, rootFlag } from '../../cli/flags/services/registry.js';
-import { NO_EXPLANATION, readListing, type RegistryListing } from '../../cli/shared/registry-listing.js';
+import { NamedListing } from '../../cli/shared/named-listing.js';
 import { InstanceCheck, toResolvedInstance, type ResolvedInstance } from '../../cli/shared/usable-instances.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatCount } from '../../runtime/text/plural.js';
-import {
-  labelledService,
-  selectUsable,
-  type Explanation,
-  type UnregisteredQuery,
-} from '../../services/registry/index.js';
-import { findNamedContainer } from '../../services/registry/replicas/index.js';
-import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { selectUsable } from '../../services/registry/index.js';
 
 interface WaitResult {
   readonly instances: readonly ResolvedInstance[];
@@ -37,44 +30,22 @@ Unlike "docker wait", this command does not wait for an exit.`;
     ...rootFlag,
   };
 
-  /** What the latest listing has selected. */
-  #selected!: UnregisteredQuery;
-
   async run(): Promise<WaitResult> {
     const { args, flags } = await this.parse(ContainersWait);
     const { service } = args;
     const minCount = flags['min-instances'] ?? 1;
-    const check = new InstanceCheck(
-      { service, minCount, tags: [], isWaiting: true },
+    const listing = new NamedListing(
+      { root: flags.root, name: service, minCount },
       {
-        read: (session) => this.#read(session, flags.root, service, minCount),
-        explain: (session, listing) => this.#explain(session, listing),
         output: this.output,
+        view: () => this.engineView(),
+        explain: (...request) => this.reportUnregistered(...request),
       },
     );
+    const check = new InstanceCheck({ service, minCount, tags: [], isWaiting: true }, listing);
     const condition = check.toCondition(async (candidates) => selectUsable(candidates));
     const usable = await this.sessions.waitFor(condition, flags.timeout);
     this.output.print(`${service}: ${formatCount(usable.length, 'usable instance')}`);
     return { instances: usable.map(toResolvedInstance) };
-  }
-
-  async #explain(session: ZooKeeperSession, listing: RegistryListing): Promise<Explanation> {
-    const isRegisteredContainer = this.#selected.name !== undefined && listing.registrations.length > 0;
-    return isRegisteredContainer ? NO_EXPLANATION : this.reportUnregistered(session, listing, this.#selected);
-  }
-
-  /** Reads the records of the service. If nothing shows that there is one, the name may be that of a container. */
-  async #read(session: ZooKeeperSession, root: string, name: string, minCount: number): Promise<RegistryListing> {
-    this.#selected = { root, service: name };
-    const listing = await readListing(session, this.#selected, this.engineView(), this.output);
-    const { view, registrations } = listing;
-    if (!view || registrations.length > 0) return listing;
-    const container = findNamedContainer(name, view);
-    if (!container || view.containers.some(({ labels }) => labelledService(labels) === name)) return listing;
-    // The agent may name a service after its first container, and others may follow.
-    if (minCount > 1 && labelledService(container.labels) === undefined) return listing;
-    this.#selected = { root, name };
-    const all = await readListing(session, { root }, Promise.resolve(view), this.output);
-    return { ...all, registrations: all.registrations.filter((record) => record.container?.id === container.id) };
   }
 }

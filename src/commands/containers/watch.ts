@@ -2,8 +2,16 @@ import { string as stringArg } from '@oclif/core/args';
 import { rootFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { renderRegistrationEvent } from '../../cli/render/registration.js';
+import { findSelectedContainer } from '../../cli/shared/named-listing.js';
+import type { ContainerSummary } from '../../engine/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { watchRegistrations, type RegistrationEvent } from '../../services/registry/index.js';
+import {
+  listRegistrations,
+  watchRegistrations,
+  type Registration,
+  type RegistrationEvent,
+  type RegistryQuery,
+} from '../../services/registry/index.js';
 import type { Streamed } from '../../cli/output/output.js';
 
 export default class ContainersWatch extends RegistryCommand<Streamed> {
@@ -17,7 +25,9 @@ export default class ContainersWatch extends RegistryCommand<Streamed> {
       command: '<%= config.bin %> containers watch web --json | head -1',
     },
   ];
-  static override args = { service: stringArg({ description: 'Service to watch. [default: all]', ignoreStdin: true }) };
+  static override args = {
+    service: stringArg({ description: 'Service or container to watch. [default: all]', ignoreStdin: true }),
+  };
   static override flags = { ...rootFlag };
 
   protected override isStream = true;
@@ -25,22 +35,36 @@ export default class ContainersWatch extends RegistryCommand<Streamed> {
   async run(): Promise<Streamed> {
     const { args, flags } = await this.parse(ContainersWatch);
     const signal = this.interruption();
-    const events = watchRegistrations(
-      { root: flags.root, service: args.service },
-      {
-        open: this.sessions.openSession,
-        signal,
-        view: () => this.engineView(),
-        onRegistered: ({ length }) => this.output.printInfo(`Watching: ${length} registered`),
-        onConnection: (isConnected) =>
-          this.output.printInfo(isConnected ? 'Connected again' : 'The connection was lost; trying to reconnect'),
-        onDenied: (denied) => this.output.printWarning(`"${denied}" is not watched: no permission to read it`),
-      },
-    );
+    const query = { root: flags.root, service: args.service };
+    const container = await this.#findContainer(query);
+    // The agent may still name a service after the container.
+    const isWatched = (registration: Registration): boolean =>
+      !container || registration.container?.id === container.id || registration.service === args.service;
+    const events = watchRegistrations(container ? { root: flags.root } : query, {
+      open: this.sessions.openSession,
+      signal,
+      view: () => this.engineView(),
+      onRegistered: (all) => this.output.printInfo(`Watching: ${all.filter(isWatched).length} registered`),
+      onConnection: (isConnected) =>
+        this.output.printInfo(isConnected ? 'Connected again' : 'The connection was lost; trying to reconnect'),
+      onDenied: (denied) => this.output.printWarning(`"${denied}" is not watched: no permission to read it`),
+    });
     await this.stream(async () => {
-      for await (const event of events) if (!(await this.#printEvent(event))) break;
+      for await (const event of events) {
+        if (isWatched(event.registration) && !(await this.#printEvent(event))) break;
+      }
     });
     return {};
+  }
+
+  /** Returns the container that the name means. Only the name of a container costs a session. */
+  async #findContainer(query: RegistryQuery): Promise<ContainerSummary | undefined> {
+    if (query.service === undefined) return undefined;
+    const view = this.engineView();
+    const container = findSelectedContainer(query.service, { view: await view, registrations: [] });
+    if (!container) return undefined;
+    const { registrations } = await this.sessions.run((session) => listRegistrations(session, query, view));
+    return registrations.length === 0 ? container : undefined;
   }
 
   /** Prints an event. Returns false if the reader has closed stdout. */

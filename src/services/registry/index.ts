@@ -83,7 +83,7 @@ export {
   selectUsable,
   type AddressedRegistration,
 } from './records/resolve.js';
-export { selectContainer, selectInstance, selectInstances } from './records/select-instance.js';
+export { selectContainer, selectInstances } from './records/select-instance.js';
 export { watchRegistrations, type RegistrationEvent } from './records/watch-registrations.js';
 export {
   changedSettings,

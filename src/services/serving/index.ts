@@ -15,7 +15,8 @@ export {
   stoppedError,
   type Crash,
 } from './container-exits.js';
-export { planDrain, planUndrain, type DrainResult } from './drain.js';
+export { listDrainResults, planForSelection, type DrainReport } from './drain-selection.js';
+export { planDrain, planUndrain } from './drain.js';
 export { findInstance, POLL_INTERVAL_MS, type Instance, type ServingContext } from './instance.js';
 export { adviseOnRollout, BEING_REPLACED, isBeingReplaced } from './last-replica.js';
 export { findOtherOwner, type Scope, type ScopeContext } from './owner.js';

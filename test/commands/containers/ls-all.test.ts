@@ -47,6 +47,12 @@ describe('containers ls --all', () => {
     expect(stderr).toContain('next: zkd containers agent --explicit --detach');
   });
 
+  it('shows only the container with the given name', async () => {
+    const { stdout } = await zkd('ls --all api-2 --json');
+    expect(JSON.parse(stdout)).toMatchObject({ containers: [], unregistered: [{ container: 'api-2' }] });
+    expect(await listNames('--all api-2')).toEqual(['api-2']);
+  });
+
   it('keeps the records in "containers" of its JSON, and all other containers in "unregistered"', async () => {
     const { containers } = JSON.parse((await zkd('ls --json')).stdout) as { containers: unknown };
     expect(JSON.parse((await zkd('ls --all --json')).stdout)).toEqual({

@@ -25,6 +25,18 @@ beforeEach(async () => {
 });
 
 describe('containers watch', () => {
+  it('reports only the records of a container', async () => {
+    await world.serve('web', 'web-2');
+    const signal = signalsFromNow();
+    const removeBoth = (): void => {
+      for (const name of ['web-2', 'web-1']) world.znodes.remove(`/docker/web/${name}`);
+    };
+    const steps = stepByStep(removeBoth, () => signal('SIGINT'));
+    const { stdout, stderr } = await world.run('watch', ['web-1'], steps);
+    expect(stderr).toBe('Watching: 1 registered\n');
+    expect(stdout).toMatch(/^\S+ down +web\/web-1 .*\n$/);
+  });
+
   it('reports added, changed and removed instances until it is interrupted', async () => {
     const signal = signalsFromNow();
     const steps = stepByStep(

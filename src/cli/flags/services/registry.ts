@@ -189,6 +189,14 @@ function parseMetadata(pairs: readonly string[]): Record<string, string> {
   );
 }
 
+export const serviceOrInstanceArgument = {
+  instance: stringArg({
+    description: 'Service, name or id of a container, or SERVICE/ID, id or address of an instance.',
+    required: true,
+    ignoreStdin: true,
+  }),
+};
+
 export const instanceArgument = {
   instance: stringArg({
     description: 'Name or id of a container, or SERVICE/ID, id or address of an instance.',

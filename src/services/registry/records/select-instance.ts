@@ -4,6 +4,7 @@
  * 1. `SERVICE/ID`, for any name with a slash.
  * 2. The name or id of a container, as the records have it, or else as the engine has it.
  * 3. The id or the address of an instance.
+ * 4. A service, if the caller accepts one.
  */
 import type { Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
@@ -20,10 +21,11 @@ export interface SelectorContext {
   readonly view: () => Promise<EngineView | undefined>;
   /** Called with the part of the registry that was read. */
   readonly onRead?: (registry: RegistryView) => void;
+  readonly acceptsService?: boolean;
 }
 
 interface Selection {
-  readonly meaning: 'full-name' | 'container' | 'id-or-address';
+  readonly meaning: 'full-name' | 'container' | 'id-or-address' | 'service';
   readonly instances: readonly Instance[];
   /** Whether other records may match, which only the unavailable engine could relate to the name. */
   readonly isIncomplete?: boolean;
@@ -39,14 +41,7 @@ const MAX_LISTED = 10;
 const NO_RECORD = 'Nothing is registered for';
 const NO_CONTAINER = 'There is no container on this engine and no instance named';
 
-/** Returns the one instance that the name identifies. */
-export async function selectInstance(name: string, context: SelectorContext): Promise<Instance> {
-  const { meaning, instances } = await select(name, context);
-  if (meaning !== 'full-name' && instances.length > 1) throw ambiguousError(name, instances);
-  return instances[0] as Instance;
-}
-
-/** Returns all instances of a container, or else the one instance that the name identifies. */
+/** Returns all instances of a container or a service, or else the one instance that the name identifies. */
 export async function selectInstances(name: string, context: SelectorContext): Promise<readonly Instance[]> {
   const { meaning, instances } = await select(name, context);
   if (meaning === 'id-or-address' && instances.length > 1) throw ambiguousError(name, instances);
@@ -82,6 +77,8 @@ async function select(name: string, context: SelectorContext, absence: string = 
   context.onRead?.(registry);
   const selection = await match(name, registry.instances, context);
   if (selection.instances.length > 0) return selection;
+  const ofService = context.acceptsService ? registry.instances.filter(({ service }) => service === name) : [];
+  if (ofService.length > 0) return { meaning: 'service', instances: ofService };
   const [path] = registry.denied;
   if (path === undefined) throw notFoundError(name, registry.instances, absence, selection);
   throw new ZkdError('denied', `Cannot find the records of "${name}": no permission to read "${path}"`, {

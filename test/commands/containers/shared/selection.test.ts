@@ -66,8 +66,8 @@ describe.each(['inspect', 'drain', 'undrain', 'deregister'])('containers %s', (c
     expect(await listNames()).toHaveLength(3);
   });
 
-  it('does not take a service, or a short prefix of a container id, for an instance', async () => {
-    for (const name of ['web', containerId.slice(0, 11)]) expect((await world.run(command, [name])).exitCode).toBe(3);
+  it('does not take a short prefix of a container id for an instance', async () => {
+    expect((await world.run(command, [containerId.slice(0, 11)])).exitCode).toBe(3);
   });
 
   it("prefers a container's name to the id of another instance, even if that container is not registered", async () => {
@@ -92,10 +92,51 @@ describe('a container with several records', () => {
     expect((await world.json('drain', ['web/first'])).document).toMatchObject({ services: ['admin', 'web'] });
   });
 
-  it('cannot be inspected by its name, and the error lists the instances', async () => {
-    const { exitCode, stderr } = await world.run('inspect', ['shop-1']);
-    expect(exitCode).toBe(2);
-    expect(stderr).toMatch(/admin\/shop-1.*web\/first/s);
+  it('is inspected with all of them', async () => {
+    const { document } = await world.json('inspect', ['shop-1']);
+    expect(document).toMatchObject({ registrations: [{ service: 'admin' }, { service: 'web' }] });
+  });
+});
+
+describe('a service in place of a container', () => {
+  it('is inspected with all its instances, also by a template', async () => {
+    const { document } = await world.json('inspect', ['web']);
+    expect(document).toMatchObject({ registrations: [{ id: 'first' }, { id: 'second' }] });
+    expect((await world.run('inspect', ['web', '--format', '{{.registration.id}}'])).stdout).toBe('first\nsecond\n');
+  });
+
+  it('is drained and undrained with all its containers, and no others', async () => {
+    await serve('api', 'api-1', 'third');
+    const containers = ['shop-1', 'shop-2'].map((container) => ({ container, changed: true }));
+    expect((await world.json('drain', ['web', '--dry-run'])).document).toMatchObject({ containers, dryRun: true });
+    expect((await world.json('drain', ['web'])).document).toMatchObject({ service: 'web', containers });
+    expect((await world.json('undrain', ['web', '--dry-run'])).document).toMatchObject({ containers });
+    expect((await world.json('undrain', ['api', '--dry-run'])).document).toMatchObject({ changed: false });
+  });
+
+  it('is not drained if a container has its name', async () => {
+    await serve('web', 'web', 'third');
+    expect((await world.json('drain', ['web'])).document).toMatchObject({ container: 'web' });
+  });
+
+  it('is not deregistered', async () => {
+    expect(await world.run('deregister', ['web'])).toMatchObject({ exitCode: 3 });
+  });
+});
+
+describe('a container in place of a service', () => {
+  it('is resolved to its own address every time', async () => {
+    const resolve = async (): Promise<string> => (await world.run('resolve', ['shop-1'])).stdout;
+    expect([await resolve(), await resolve()]).toEqual([`${address}:80\n`, `${address}:80\n`]);
+  });
+
+  it('is listed alone', async () => {
+    expect(await listNames('shop-2')).toEqual(['web/second']);
+  });
+
+  it('is listed only if no service has its name', async () => {
+    await serve('api', 'web', 'third');
+    expect(await listNames('web')).toEqual(['web/first', 'web/second']);
   });
 });
 
