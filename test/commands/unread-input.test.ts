@@ -63,6 +63,32 @@ describe('znode create without data', () => {
   });
 });
 
+describe('znode set without data', () => {
+  let world: ZnodeWorld;
+  beforeEach(() => {
+    world = createZnodeWorld();
+    world.znodes.put('/a', { data: 'old' });
+  });
+
+  it('stores a file', { tags: ['linux'] }, async () => {
+    await world.run('set', ['/a'], { input: inputFromFile('hello') });
+    expect(world.znodes.text('/a')).toBe('hello');
+  });
+
+  it.each([
+    ['a pipe', () => inputFromPipe('hello')],
+    ['an empty file', () => inputFromFile('')],
+  ])('exits with 2 for %s, and keeps the data', async (_, createInput) => {
+    const { exitCode } = await world.run('set', ['/a'], { input: createInput() });
+    expect([exitCode, world.znodes.text('/a')]).toEqual([2, 'old']);
+  });
+
+  it('does not store the script of the shell', async () => {
+    await world.run('shell', [], { input: inputFromFile('set /a\n') });
+    expect(world.znodes.text('/a')).toBe('old');
+  });
+});
+
 describe.each([
   ['cluster:up', ['other', '--dry-run'], '--file -'],
   ['cluster:run', ['other', '--dry-run'], '--file -'],

@@ -1,5 +1,5 @@
 /** Finds out whether stdin may have data, without reading it. The data may belong to a `while read` loop. */
-import { fstatSync, statSync, type Stats } from 'node:fs';
+import { createReadStream, fstatSync, statSync, type ReadStream, type Stats } from 'node:fs';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import type { InputStream } from '../command-context.js';
 
@@ -18,6 +18,10 @@ export function isRedirectedForCommand(stdin: InputStream): boolean {
   if (file === undefined) return false;
   return hasData(file) || (file.isFIFO() && differsFromParentInput(file));
 }
+
+/** Opens the regular file on stdin without moving its position, so that a loop later in the script gets its lines. */
+export const openRedirectedFile = ({ fd }: InputStream): ReadStream =>
+  createReadStream('', { fd, start: 0, autoClose: false });
 
 /** For a pipe, macOS reports the number of unread bytes as its size. Linux always reports 0. */
 const hasData = (file: Stats): boolean => (file.isFile() || file.isFIFO()) && file.size > 0;

@@ -24,8 +24,6 @@ interface ExecRequest {
   readonly user: string | undefined;
   readonly tty: boolean | undefined;
   readonly input: boolean;
-  /** Whether piped input also needs `input`, as for docker. */
-  readonly requiresInputFlag?: boolean;
   readonly env?: Readonly<Record<string, string>>;
   readonly workingDirectory?: string;
 }

@@ -22,15 +22,14 @@ export interface Attachment {
 
 /**
  * Decides how to attach to a command. By default, the command gets a terminal if both stdin and stdout are terminals.
- * It receives zkd's stdin if it gets a terminal. Without `requiresInputFlag`, it also receives a pipe or a file.
+ * It receives a pipe or a file on stdin, and the keys of a terminal if it gets one itself.
  */
 export function chooseAttachment(
-  requested: { readonly tty: boolean | undefined; readonly input: boolean; readonly requiresInputFlag?: boolean },
+  requested: { readonly tty: boolean | undefined; readonly input: boolean },
   { stdin, stdout }: Streams,
 ): Attachment {
   const isTerminal = requested.tty ?? (stdin.isTTY === true && stdout.isTTY === true);
-  const readsPipe = stdin.isTTY !== true && !requested.requiresInputFlag;
-  return { isTerminal, hasInput: requested.input || isTerminal || readsPipe };
+  return { isTerminal, hasInput: requested.input || isTerminal || stdin.isTTY !== true };
 }
 
 export function terminalSize({ stdout, stderr }: Streams): TerminalSize {

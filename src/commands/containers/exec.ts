@@ -5,6 +5,7 @@ import { execFlags } from '../../cli/flags/common/exec.js';
 import { withoutVariable, withoutVariables } from '../../cli/flags/common/without-variable.js';
 import { containerFlags, parseVariables } from '../../cli/flags/services/container.js';
 import { replicasArgument, rootFlag } from '../../cli/flags/services/registry.js';
+import { selectExecInput } from '../../cli/input/exec-input.js';
 import { ReplicaFinder } from '../../cli/shared/replica-finder.js';
 import { runInContainer, type ContainerExecResult } from '../../cli/shared/run-in-container.js';
 import type { AttachedExecOptions, ContainerSummary, Engine } from '../../engine/index.js';
@@ -20,7 +21,7 @@ export default class ContainersExec extends RegistryCommand<ContainerExecResult>
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'engine-unavailable', 'denied', 'refused'];
   static override changes = true;
   static override summary = 'Run a command in one container of a service.';
-  static override usage = 'containers exec SERVICE -- COMMAND...';
+  static override usage = 'containers exec SERVICE [--] COMMAND...';
   static override description = `Chooses a running container on this engine, if possible a healthy one, and names it on stderr. Forwards signals to the command, and exits with its exit code.
 While ZooKeeper is down, a service means only the containers that "zkd containers run" has created for it, and any other container needs its id.`;
   static override examples = [
@@ -33,7 +34,10 @@ While ZooKeeper is down, a service means only the containers that "zkd container
   static override args = replicasArgument;
   static override flags = {
     ...withoutVariables(execFlags("the container's user")),
-    interactive: boolean({ char: 'i', summary: 'Forward stdin to the command.' }),
+    interactive: boolean({
+      char: 'i',
+      summary: 'Forward stdin. Without it, only a redirected file is forwarded, on Linux.',
+    }),
     env: withoutVariable(containerFlags.env),
     workdir: string({ char: 'w', helpValue: 'DIR', summary: "Working directory. [default: the container's]" }),
     ...rootFlag,
@@ -49,11 +53,12 @@ While ZooKeeper is down, a service means only the containers that "zkd container
     const command = this.invocation.requireChild(cmd`zkd containers exec ${args.service} -- sh`);
     const { user, tty, interactive: input, workdir: workingDirectory } = flags;
     const env = parseVariables(flags.env ?? [], this.context.env);
-    // A loop that reads its own stdin would lose the rest of it to the first command.
-    const request = { command, user, tty, input, requiresInputFlag: true, env, workingDirectory };
+    const { output, childReport } = this;
+    const stdin = input ? this.context.stdin : await selectExecInput(this.context.stdin, output);
+    const context = { ...this.context, stdin };
+    const request = { command, user, tty, input, env, workingDirectory };
     const engine = await this.engine();
     const { id, name } = await this.#chooseContainer({ root: flags.root, name: args.service }, engine);
-    const { context, output, childReport } = this;
     output.printInfo(`Running in ${name}`);
     const start = (options: AttachedExecOptions) => engine.attachExec(id, options);
     const target = { container: name, label: name, start };

@@ -1,5 +1,4 @@
 /** Arguments and flags of commands for znodes: paths, data, versions, ACLs. */
-import { createReadStream } from 'node:fs';
 import { custom as customArg, string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
 import { ZkdError } from '../../../errors.js';
@@ -8,6 +7,7 @@ import { openInput } from '../../../runtime/streams/open-input.js';
 import { readAtMost, readFileAtMost, type InputLimit } from '../../../runtime/streams/read-at-most.js';
 import { checkPath, parseAcl, type AclEntry } from '../../../zookeeper/index.js';
 import type { CommandContext } from '../../command-context.js';
+import { openRedirectedFile } from '../../input/redirected-input.js';
 import { advanced } from '../common/help-group.js';
 import { repeatedValues } from '../common/repeated.js';
 import { withoutVariable } from '../common/without-variable.js';
@@ -81,9 +81,9 @@ export async function readData(
   return file === undefined ? undefined : readFileAtMost(file, DATA_LIMIT);
 }
 
-/** Reads the regular file on stdin without moving its position, so that a loop later in the script gets its lines. */
-export const readRedirectedFile = ({ fd }: CommandContext['stdin']): Promise<Buffer> =>
-  readAtMost(createReadStream('', { fd, start: 0, autoClose: false }), DATA_LIMIT);
+/** Reads the regular file on stdin. */
+export const readRedirectedFile = (stdin: CommandContext['stdin']): Promise<Buffer> =>
+  readAtMost(openRedirectedFile(stdin), DATA_LIMIT);
 
 /** Reads a whole file, or stdin for `-`. Rejects with `usage` if the input exceeds the limit. */
 export async function readInput(file: string, stdin: CommandContext['stdin'], limit = DATA_LIMIT): Promise<Buffer> {
