@@ -7,6 +7,8 @@ import { handle } from '@oclif/core/handle';
 import type { Options, PJSON } from '@oclif/core/interfaces';
 import { run } from '@oclif/core/run';
 import { replaceContext, type CommandContext } from './command-context.js';
+import { rewriteLine } from './input/equivalent-lines.js';
+import type { FlagDefinitions } from './input/invocation.js';
 import { handleOutputErrors } from './terminal/output-errors.js';
 
 /** These commands look up other commands in oclif's configuration. */
@@ -30,7 +32,7 @@ export async function startCommand(
   args: readonly string[],
   context: Partial<CommandContext> = {},
 ): Promise<void> {
-  const command = findDirectCommand(root, args);
+  const command = findDirectCommand(root, rewriteLine(args));
   const running = command ? startDirectly(root, command, context) : startWithAliases(root, args);
   await running.catch(handle);
 }
@@ -39,12 +41,24 @@ export async function startCommand(
 async function startWithAliases(root: string, args: readonly string[]): Promise<unknown> {
   if (args.length === 1 && args[0] === '--version') return run([...args], await configureWithoutCommands(root));
   const { resolveCommandAliases } = await import('./hints/command-aliases.js');
-  const resolved = resolveCommandAliases(args);
+  const { separateUsersCommand } = await import('./input/bare-command.js');
+  const resolved = separateUsersCommand(resolveCommandAliases(args), (nameWords) => loadFlags(fileOf(root, nameWords)));
   const command = findDirectCommand(root, resolved);
   return command ? startDirectly(root, command) : run([...resolved], { root, userPlugins: false, devPlugins: false });
 }
 
 const isCommandWord = (word: string): boolean => /^[a-z][a-z-]*$/.test(word);
+
+const fileOf = (root: string, nameWords: readonly string[]): string =>
+  `${join(root, 'dist/commands', ...nameWords)}.js`;
+
+// oxlint-disable-next-line typescript/no-require-imports -- The build is CommonJS, and `import()` wraps its exports.
+const loadCommand = (file: string): Command.Class => (require(file) as { default: Command.Class }).default;
+
+function loadFlags(file: string): FlagDefinitions {
+  const { baseFlags, flags } = loadCommand(file);
+  return { ...baseFlags, ...flags };
+}
 
 /** Returns the command that the first words name, or undefined if oclif has to handle these arguments. */
 function findDirectCommand(root: string, args: readonly string[]): DirectCommand | undefined {
@@ -52,7 +66,7 @@ function findDirectCommand(root: string, args: readonly string[]): DirectCommand
   if (ownArgs.some((word) => HELP_FLAGS.includes(word))) return undefined;
   for (let count = Math.min(args.length, MAX_COMMAND_WORDS); count > 0; count -= 1) {
     const words = args.slice(0, count);
-    const file = `${join(root, 'dist/commands', ...words)}.js`;
+    const file = fileOf(root, words);
     if (!words.every(isCommandWord) || !existsSync(file)) continue;
     const id = words.join(':');
     return COMMANDS_WITH_MANIFEST.includes(id) ? undefined : { id, file, argv: args.slice(count) };
@@ -69,8 +83,7 @@ async function startDirectly(
   { id, file, argv }: DirectCommand,
   context: Partial<CommandContext> = {},
 ): Promise<void> {
-  // oxlint-disable-next-line typescript/no-require-imports -- The build is CommonJS, and `import()` wraps its exports.
-  const command = (require(file) as { default: Command.Class }).default;
+  const command = loadCommand(file);
   command.id = id;
   handleOutputErrors();
   const { options } = replaceContext({ options: await configureWithoutCommands(root) }, context);

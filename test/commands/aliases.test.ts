@@ -79,8 +79,10 @@ describe.each(FLAG_ALIASES.map((alias) => [alias.flags.join(', '), alias.replace
       const [flag = '--json', fixedValue] = alias.replacement;
       expect(flag).not.toMatch(/^--(yes|force)$/);
       const type = alias.convert || fixedValue ? 'option' : 'boolean';
-      for (const { name, definitions } of flag === '--json' ? [] : applicable)
-        expect(definitions[flag.slice(2)]?.type, name).toBe(type);
+      for (const { name, definitions } of flag === '--json' ? [] : applicable) {
+        const definition = definitions[flag.slice(2)] ?? definitions[flag.replace('--no-', '')];
+        expect(definition?.type, name).toBe(type);
+      }
     });
 
     it('shadows no flag and no other alias', async () => {
@@ -141,6 +143,15 @@ describe('a command line', () => {
     ['lock /a', 'lock hold /a'],
     ['lock /a -- make', 'lock run /a -- make'],
     ['lock run --ttl 5 /a -- make', 'lock run --session-timeout 5s /a -- make'],
+    ['lock run /a ./deploy.sh --cluster prod', 'lock run /a -- ./deploy.sh --cluster prod'],
+    ['leader run /a git log -- file', 'leader run /a -- git log -- file'],
+    ['service exec web df -h', 'containers exec web -- df -h'],
+    ['containers exec web -h', 'containers exec web --help'],
+    ['config set shop color -h', 'config set shop color --help'],
+    ['containers exec -iT web cat', 'containers exec -i --no-tty web -- cat'],
+    ['containers scale web=3', 'containers rollout web --replicas 3'],
+    ['--cluster a service scale -y web=3 -e A=1', 'containers rollout --cluster a web --replicas 3 -y -e A=1'],
+    ['get -R /a', 'znode ls --recursive --data /a'],
     ['lock /a --wait 5s make', 'lock run /a --wait 5s -- make'],
     ['cluster up -d --java-options -d --set -p', 'cluster up --java-options -d --set -p'],
   ])('"%s" runs "%s"', async (line, expected) => expect(await resolve(line)).toBe(expected));
@@ -166,7 +177,10 @@ describe('a command line', () => {
     'znode set /a -f-v',
     'znode find --data -h',
     'lock --help',
-    'lock run /a ./deploy.sh --cluster prod',
+    'containers scale web=3 api=2',
+    'containers scale web -e WORKERS=3',
+    'cluster exec zk df -h',
+    'config exec shop df -h',
     'lock run --bogus /a make',
     'cluster exec ls /data',
     '--cluster a',

@@ -54,7 +54,6 @@ describe('a rejected flag or argument', () => {
     ['cluster rm -v zk', '--volumes'],
     ['znode rm -v /a', 'use --version'],
     ['lock run /a -x -- true', '--mode write'],
-    ['lock run /a curl -q', 'after "--"'],
     ['config get shop --recurse', 'zkd config export PREFIX'],
     ['cluster down -f zk', '--force'],
     ['cluster exec zk ls', '-- COMMAND'],
@@ -66,7 +65,7 @@ describe('a rejected flag or argument', () => {
     ],
     ['cluster up --mount src=old,dst=/data', '--from-volume VOLUME'],
     ['cluster up tickTime=500', '--set KEY=VALUE'],
-    [`cluster logs zkd-${'a'.repeat(32)}-1`, "not that of a member's container"],
+    [`cluster ps zkd-${'a'.repeat(32)}-1`, "not that of a member's container"],
     ['doctor zoo:2181', '--connect HOST:PORT'],
     ['znode ls -s /a', 'zkd znode stat PATH'],
     ['znode rm -rf /a', '--yes'],
@@ -78,7 +77,7 @@ describe('a rejected flag or argument', () => {
     ['lock inspect /a --wait', 'zkd lock wait'],
     ['remote ls --add', 'zkd remote add'],
     ['containers ls --filter service=web', 'zkd containers ls SERVICE'],
-    ['cluster stop zk 2', '--member ID'],
+    ['cluster query srvr zk 2', '--member ID'],
     ['cluster run --logs-on-failure', '--logs '],
     ['znode wait /a --timeoutSeconds=5', '--timeout '],
     ['znode rm -r /a /b', '--delete'],
@@ -202,18 +201,15 @@ describe("a member's container in place of the ensemble", () => {
     await world.up();
   });
 
-  it.each(['cluster logs zkd-zk-2', 'cluster logs --cluster zkd-zk-2'])(
-    'in "%s" points to the member',
-    async (line) => {
-      expect(await run(line, world)).toMatchObject({
-        exitCode: 3,
-        stderr: `Error: Ensemble "zkd-zk-2" does not exist: that is the container of member 2 of ensemble "zk"
+  it('in --cluster points to the member', async () => {
+    expect(await run('cluster logs --cluster zkd-zk-2', world)).toMatchObject({
+      exitCode: 3,
+      stderr: `Error: Ensemble "zkd-zk-2" does not exist: that is the container of member 2 of ensemble "zk"
 Try:   zkd cluster logs zk --member 2
 `,
-      });
-      expect(await run('cluster logs zk --member 2', world)).toMatchObject({ exitCode: 0 });
-    },
-  );
+    });
+    expect(await run('cluster logs zk --member 2', world)).toMatchObject({ exitCode: 0 });
+  });
 
   it('is recognized without its prefix', async () => {
     const result = await run('cluster stop zk-2', world);
@@ -259,7 +255,7 @@ Try:   zkd cluster logs zk --member 2
   });
 
   it('is not assumed if there is no such container', async () => {
-    expect(suggestionsOf(await run('cluster logs zkd-zk-7', world))).toContain('zkd cluster ls');
+    expect(suggestionsOf(await run('cluster ps zkd-zk-7', world))).toContain('zkd cluster ls');
   });
 });
 

@@ -1,16 +1,26 @@
 /** Replaces the alias at the start of a command line by the command that it stands for. Pure. */
 import { findCommandFacts } from '../command-table/find.js';
+import { rewriteLine } from '../input/equivalent-lines.js';
 import { COMMAND_ALIASES, type CommandAlias } from './table/commands.js';
 import { LEADING_FLAGS } from './table/flags.js';
 
 /** Returns the command line with zkd's own command first. A line without an alias stays as it is. */
 export function resolveCommandAliases(args: readonly string[]): readonly string[] {
   const leadingCount = countLeadingFlags(args);
-  const words = replaceAliases(withHelpFlag(args.slice(leadingCount)));
+  const line = args.slice(leadingCount);
+  const resolved = replaceAliases(line);
+  const words = rewriteLine(hasUsersCommand(resolved) ? resolved : replaceAliases(withHelpFlag(line)));
   if (leadingCount === 0) return words;
   const nameLength = findCommandFacts(words)?.nameWords.length;
   if (nameLength === undefined) return args;
   return words.toSpliced(nameLength, 0, ...args.slice(0, leadingCount));
+}
+
+/** Returns whether more than one word follows an `exec` or a `run`. A last `-h` then belongs to the user's command. */
+function hasUsersCommand(words: readonly string[]): boolean {
+  const nameWords = findCommandFacts(words)?.nameWords ?? [];
+  const operands = words.slice(nameWords.length).filter((word) => !word.startsWith('-'));
+  return ['exec', 'run'].includes(nameWords.at(-1) ?? '') && operands.length > 1;
 }
 
 /** Counts the words before the command that are flags or their values. */

@@ -3,7 +3,7 @@
  * flag of the command nor a value. Pure.
  */
 import type { FlagDefinition, Invocation } from '../input/invocation.js';
-import { acceptsBareCommand, FLAGS_BEFORE_COMMAND, rejectsStrayValues } from './table/arguments.js';
+import { acceptsBareCommand, rejectsStrayValues } from './table/arguments.js';
 import { FLAG_ALIASES, type FlagAlias } from './table/flags.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 
@@ -38,22 +38,30 @@ const looksLikeFlag = (word: string): boolean => /^-\D/.test(word);
 const looksLikeValue = (word: string): boolean =>
   /^\d+(?:ms|[smh])?$|^\w+=/.test(word) || parseBoolean(word) !== undefined;
 
-/** `argv` has the words before `--`. Unknown flags stay as they are, so that the parser reports them. */
-export function resolveFlagAliases(argv: readonly string[], { command, flags, child }: Invocation): ResolvedLine {
+/**
+ * `argv` has the words before `--`. Unknown flags stay as they are, so that the parser reports them. If the user's
+ * command starts without `--`, all later words are its own, even a `--`.
+ */
+export function resolveFlagAliases(
+  argv: readonly string[],
+  { command, flags, child }: Pick<Invocation, 'command' | 'flags' | 'child'>,
+): ResolvedLine {
   const summary = { name: command, flags: Object.keys(flags) };
   const known: KnownFlags = {
     own: new Map([['--json', false], ...Object.entries(flags).flatMap(listSpellings)]),
     aliases: FLAG_ALIASES.filter(({ appliesTo }) => appliesTo(summary)),
   };
-  const mayHaveCommand = child === undefined && acceptsBareCommand(summary);
+  const mayHaveCommand = acceptsBareCommand(summary);
   const resolved: string[] = [];
   const untranslated: string[] = [];
   for (let index = 0; index < argv.length; index += 1) {
     const word = argv[index] ?? '';
     const isStray = rejectsStrayValues(summary) && argv[index - 1] !== untranslated[0] && looksLikeValue(word);
     const followsArgument = mayHaveCommand && untranslated.length > 0 && !untranslated.some(looksLikeFlag);
-    if (followsArgument && untranslated.length === 1 && !isStray && isUsersCommand(argv.slice(index), known, command))
-      return { argv: resolved, child: argv.slice(index) };
+    // `--no-wait true -- make` must not run `true`.
+    const mayBeProgram = !looksLikeFlag(word) && !isStray && !(child && looksLikeValue(word));
+    if (followsArgument && untranslated.length === 1 && mayBeProgram)
+      return { argv: resolved, child: [...argv.slice(index), ...(child ? ['--', ...child] : [])] };
     const translation = translateWord(word, argv[index + 1], known);
     // The parser will reject the ambiguous command. The `-m` of `python -m` must not be reported as a memory limit.
     const isInCommand = followsArgument && untranslated.length > 1;
@@ -74,15 +82,6 @@ function listSpellings([name, { type, char, aliases = [], allowNo }]: [string, F
 
 const isValueAlias = (word: string, { aliases }: KnownFlags): boolean =>
   aliases.some(({ flags, convert, replacement }) => flags.includes(word) && convert && replacement[0] !== '--json');
-
-/** Whether the words are a command without any flag of zkd, which the user could have meant for either program. */
-function isUsersCommand(words: readonly string[], known: KnownFlags, command: string): boolean {
-  if (looksLikeFlag(words[0] ?? '')) return false;
-  const onlyBefore = FLAGS_BEFORE_COMMAND[command] ?? [];
-  const own = new Map([...known.own].filter(([flag]) => !onlyBefore.includes(flag)));
-  const aliases = known.aliases.filter(({ flags }) => !flags.some((flag) => onlyBefore.includes(flag)));
-  return words.every((word, index) => translateWord(word, words[index + 1], { own, aliases }) === undefined);
-}
 
 /** Returns undefined for an argument, and for a word with an unknown flag. */
 function translateWord(word: string, next: string | undefined, known: KnownFlags): Translation | undefined {

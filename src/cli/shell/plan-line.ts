@@ -1,5 +1,6 @@
 /** Decides what a line of the shell runs. */
 import { ZkdError } from '../../errors.js';
+import { rewriteLine } from '../input/equivalent-lines.js';
 import { BUILTINS, checkArguments, type Builtin } from './builtins.js';
 import type { Catalog, CatalogEntry } from './catalog.js';
 import { unknownCommandError } from './unknown-command.js';
@@ -73,7 +74,7 @@ function planCommands(
 ): Step[] {
   const { catalog } = rules;
   return translate(words, catalog.takesValue).map((translation) => {
-    const found = catalog.find(translation.words);
+    const found = catalog.find(rewriteLine(['znode', ...translation.words]).slice(1));
     if (!found) throw unknownCommandError(translation.words, catalog);
     rejectTargetFlags(ownWords, rules);
     const { command, rest } = found;

@@ -24,7 +24,7 @@ export default class LeaderRun extends HoldCommand<HoldResult> {
   ];
   static override changes = true;
   static override summary = 'Run a command or a container only while this candidate is the leader.';
-  static override usage = 'leader run PATH (-- COMMAND... | --container NAME)';
+  static override usage = 'leader run PATH ([--] COMMAND... | --container NAME)';
   static override description = `Start the same command on several hosts. One is elected and runs COMMAND, and another takes over if it fails. zkd stops the old command first.
 When COMMAND exits or the leadership is lost, zkd rejoins the election. COMMAND and --on-elected receive the variables ZKD_LOCK_PATH, ZKD_LOCK_NODE, ZKD_SESSION and ZKD_FENCING_TOKEN. --on-lost receives only ZKD_LOCK_PATH.`;
   static override examples = [

@@ -28,7 +28,7 @@ export default class LockRun extends HoldCommand<HoldResult> {
   ];
   static override changes = true;
   static override summary = 'Run a command while holding a lock.';
-  static override usage = 'lock run PATH (-- COMMAND... | --command LINE)';
+  static override usage = 'lock run PATH ([--] COMMAND... | --command LINE)';
   static override description = `Waits for the lock, runs the command, and exits with its exit code. The lock is released when the command and its background processes have ended. The command receives the variables ZKD_LOCK_PATH, ZKD_LOCK_NODE, ZKD_SESSION and ZKD_FENCING_TOKEN.
 Use the same PATH on every host. If the lock may be lost, for example in a network partition, zkd stops the command before another client can get the lock, and exits with 8.`;
   static override examples = [
@@ -87,7 +87,8 @@ Use the same PATH on every host. If the lock may be lost, for example in a netwo
   }
 
   async run(): Promise<HoldResult> {
-    if (this.#looksLikeFormat(this.invocation.rawArguments[1])) throw new ZkdError('usage', CLOSE_IS_NO_FORMAT);
+    const { child } = this.invocation;
+    if (child?.includes('--') && this.#looksLikeFormat(child[0])) throw new ZkdError('usage', CLOSE_IS_NO_FORMAT);
     const { args, flags } = await this.parse(LockRun);
     const command = this.#readCommand(flags.command);
     this.conflictExitCode = flags['conflict-exit-code'];

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
+import { inputFromPipe } from '../../support/redirected-input.js';
 import { createReplicaWorld, type ReplicaWorld } from '../../support/worlds/replica-world.js';
 
 useFakeHostPorts();
@@ -30,26 +31,34 @@ describe('containers exec', () => {
     expect(started).toMatchObject([{ container: 'web-2', isTerminal: true }]);
   });
 
-  it('takes the command without "--", unless it selects a target', async () => {
+  it('takes the command without "--", and leaves all later words to it', async () => {
     expect(await world.run('containers:exec -u root web ls -l /')).toMatchObject({ exitCode: 42 });
     expect(started).toMatchObject([{ command: ['ls', '-l', '/'], user: 'root' }]);
     await world.run('containers:exec web id -u');
     expect(started[1]).toMatchObject({ command: ['id', '-u'], user: undefined });
-    expect(await world.run('containers:exec web id --cluster zk')).toMatchObject({ exitCode: 2 });
+    await world.run('containers:exec web git log --json --cluster other -- file');
+    expect(started[2]).toMatchObject({ command: ['git', 'log', '--json', '--cluster', 'other', '--', 'file'] });
   });
 
-  it('passes variables and a working directory, and forwards a pipe only with -i', async () => {
+  it('passes variables and a working directory', async () => {
     const requests: unknown[] = [];
     world.engine.onAttach = (_, options) => {
       requests.push(options);
       return () => 0;
     };
-    await world.succeed('containers:exec -w /tmp -e A=1 -e B web env', { input: 'a', env: { B: '2', ZKD_ENV: 'C=3' } });
-    await world.succeed('containers:exec -i web cat', { input: 'a' });
-    expect(requests).toMatchObject([
-      { workingDirectory: '/tmp', env: { A: '1', B: '2' }, hasInput: false },
-      { hasInput: true },
-    ]);
+    await world.succeed('containers:exec -w /tmp -e A=1 -e B web env', { env: { B: '2', ZKD_ENV: 'C=3' } });
+    expect(requests).toMatchObject([{ workingDirectory: '/tmp', env: { A: '1', B: '2' } }]);
+  });
+
+  it.each([
+    ['web', false],
+    ['-t web', false],
+    ['-T web', false],
+    ['-i web', true],
+  ])('with "%s", reads a pipe that others may share: %s', async (words, isRead) => {
+    const input = inputFromPipe('hello');
+    expect(await world.run(`containers:exec ${words} cat`, { input })).toMatchObject({ exitCode: 42 });
+    expect(input.readableDidRead).toBe(isRead);
   });
 
   it('reads no variable of cluster exec or containers run', async () => {

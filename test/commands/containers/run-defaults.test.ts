@@ -132,13 +132,10 @@ describe('the command of containers run', () => {
     expect(world.engine.container('nginx-1').spec.command).toEqual(['sh', '-c', 'date']);
   });
 
-  it.each(['serve --port 81', 'python -m http.server'])(
-    'needs "--" for "%s", which has a flag of zkd',
-    async (words) => {
-      expect(await run(`nginx:1.28 ${words}`)).toMatchObject({ exitCode: 2, stderr: containing('after "--"') });
-      expect(await listStarted()).toEqual([]);
-    },
-  );
+  it.each(['serve --port 81', 'python -m http.server'])('keeps a flag that zkd also has: %s', async (words) => {
+    expect(await run(`nginx:1.28 ${words}`)).toMatchObject({ exitCode: 0 });
+    expect(world.engine.container('nginx-1').spec.command).toEqual(words.split(' '));
+  });
 });
 
 describe('containers run without an agent', () => {

@@ -40,6 +40,11 @@ describe('a script', () => {
     expect(await readdir(folder)).toEqual([]);
   });
 
+  it('lists a tree with its data for get --recursive', async () => {
+    const { stdout } = await runScript('get --recursive /app');
+    expect(stdout).toMatch(/^config +blue$/m);
+  });
+
   it('finds its ensemble through the engine only once', async () => {
     const engineWorld = { ...createWorld(), znodes: world.znodes };
     await runCommand('cluster:up', [], engineWorld);

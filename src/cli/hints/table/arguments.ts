@@ -15,11 +15,6 @@ const isZnodeCommand: Scope = ({ name, flags }) => name.startsWith('znode ') && 
  * `--`. `cluster exec` does not, because its argument is optional.
  */
 export const acceptsBareCommand = isCommand('lock run', 'leader run', 'containers run', 'containers exec');
-/** After the first word of such a command, these flags are the command's own, as in `grep -c -E` or `id -u`. */
-export const FLAGS_BEFORE_COMMAND: Readonly<Record<string, readonly string[]>> = {
-  'lock run': ['-c', '--command', '-E', '--conflict-exit-code', '-o', '--close'],
-  'containers exec': ['-e', '--env', '-i', '--interactive', '-t', '--tty', '-u', '--user', '-w', '--workdir'],
-};
 /** A mistaken command would stay in the container that this one creates. */
 export const rejectsStrayValues = isCommand('containers run');
 const isCommandMissing: Scope = (command) => acceptsBareCommand(command) && !command.child;

@@ -119,6 +119,7 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
   alias('-v --volume', isCommand('cluster down'), '--volumes'),
   alias('-n --lines', hasFlag('tail'), '--tail', anyValue),
   alias('-t', hasFlag('timestamps'), '--timestamps'),
+  alias('-T --no-TTY', hasFlag('tty'), '--no-tty'),
   alias('--no-stream', isCommand('cluster top'), '--count 1'),
   alias('--format', selectsFormatWithOutput, '--output', (value) => (/^[a-z]+$/.test(value) ? [value] : undefined)),
   alias('--format', (command) => printsWithout('format')(command) && !hasFlag('output')(command), '--json', onlyJson),

@@ -1,0 +1,20 @@
+/** Finds a user's command without `--` before oclif looks for `--help`, which may belong to that command. */
+import { findCommandFacts } from '../command-table/find.js';
+import { resolveFlagAliases } from '../hints/flag-aliases.js';
+import { acceptsBareCommand } from '../hints/table/arguments.js';
+import type { FlagDefinitions } from './invocation.js';
+
+/** Returns the line with `--` before the user's command. `loadFlags` returns the flags of the command with a name. */
+export function separateUsersCommand(
+  line: readonly string[],
+  loadFlags: (nameWords: readonly string[]) => FlagDefinitions,
+): readonly string[] {
+  const nameWords = findCommandFacts(line)?.nameWords ?? [];
+  const command = nameWords.join(' ');
+  if (!acceptsBareCommand({ name: command, flags: [] })) return line;
+  const end = line.includes('--') ? line.indexOf('--') : line.length;
+  const call = { command, flags: loadFlags(nameWords), child: end < line.length ? line.slice(end + 1) : undefined };
+  const { child } = resolveFlagAliases(line.slice(nameWords.length, end), call);
+  if (child === undefined || child === call.child) return line;
+  return line.toSpliced(line.length - child.length, 0, '--');
+}

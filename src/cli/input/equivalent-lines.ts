@@ -1,0 +1,36 @@
+/** Rewrites the command lines that are another way to write a different command. Pure. */
+
+type Line = readonly string[];
+
+const RECURSIVE_FLAGS = ['--recursive', '-R', '-r', '--recurse', '-recurse'];
+const SWITCHES = ['--dry-run', '--json', '--quiet', '-q', '--yes', '-y'];
+const SERVICE_AND_COUNT = /^([^-=][^=]*)=(\d+)$/;
+
+/** Each function gets the words after the command's name, and returns the new line if it applies. */
+const REWRITES: ReadonlyMap<string, (words: Line) => Line | undefined> = new Map([
+  ['znode get', toListing],
+  ['containers scale', toRollout],
+]);
+
+/** Returns the line that zkd runs for this one. Most lines stay as they are. */
+export function rewriteLine(line: Line): Line {
+  const rewrite = REWRITES.get(line.slice(0, 2).join(' '));
+  return rewrite?.(line.slice(2)) ?? line;
+}
+
+function toListing(words: Line): Line | undefined {
+  if (!words.some((word) => RECURSIVE_FLAGS.includes(word))) return undefined;
+  return ['znode', 'ls', '--recursive', '--data', ...words.filter((word) => !RECURSIVE_FLAGS.includes(word))];
+}
+
+/** The word after such a flag may be its value, as in `--env WORKERS=3`. */
+const mayTakeValue = (word = ''): boolean => word.startsWith('-') && !word.includes('=') && !SWITCHES.includes(word);
+
+/** A rollout changes only one service. */
+function toRollout(words: Line): Line | undefined {
+  const matches = words.map((word, index) => (mayTakeValue(words[index - 1]) ? null : SERVICE_AND_COUNT.exec(word)));
+  const [match, another] = matches.filter((candidate) => candidate !== null);
+  if (!match || another) return undefined;
+  const [, service = '', count = ''] = match;
+  return ['containers', 'rollout', service, '--replicas', count, ...words.toSpliced(matches.indexOf(match), 1)];
+}
