@@ -3,7 +3,7 @@ import type { ActionContext } from '../../action-context.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
-import { membersFlag } from '../../cli/flags/cluster/member.js';
+import { membersArgument, membersFlag } from '../../cli/flags/cluster/member.js';
 import { rejectServicesWithMembers } from '../../cli/flags/cluster/services.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/common/wait.js';
@@ -44,7 +44,7 @@ export default class ClusterStart extends ClusterCommand<ClusterStartResult> {
       command: '<%= config.bin %> cluster start zk --member 1 --member 2 --timeout 2m',
     },
   ];
-  static override args = clusterArgument;
+  static override args = { ...clusterArgument, ...membersArgument };
   static override flags = {
     ...membersFlag,
     services: boolean({
