@@ -106,7 +106,9 @@ export class ReplicaFinder {
     );
     const replicas = await findLabelledReplicas(this.#query, { engine, view: await viewing, identity });
     const { name } = this.#query;
-    const { service, unproven } = replicas;
+    const { service } = replicas;
+    // An ensemble that does not exist has no service that could have the container's name.
+    const unproven = hasCode(outage, 'zookeeper-unavailable') ? replicas.unproven : undefined;
     const cause = `because the registry is unavailable: ${messageOf(outage)}`;
     if (unproven && runsCommand) throw unprovenChoiceError(unproven, outage);
     if (!this.#isInOutage && service !== null) output.printWarning(`Only labels select the containers, ${cause}`);

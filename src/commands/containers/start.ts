@@ -1,6 +1,7 @@
 import { string as stringArg } from '@oclif/core/args';
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { noAgentFlag } from '../../cli/flags/services/agent.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { planStart, type StartResult } from '../../services/deployment/index.js';
 
@@ -26,12 +27,13 @@ A drained container stays drained. The containers of an interrupted rollout are 
       ignoreStdin: true,
     }),
   };
-  static override flags = { ...dryRunFlag, ...DeploymentCommand.flags, ...protectionYesFlag };
+  static override flags = { ...dryRunFlag, ...DeploymentCommand.flags, ...protectionYesFlag, ...noAgentFlag };
 
   async run(): Promise<ContainersStartResult> {
-    const { args } = await this.parse(ContainersStart);
+    const { args, flags } = await this.parse(ContainersStart);
     const context = await this.deploymentContext();
     const plan = await planStart([...new Set(args.service)], context);
+    await this.ensureAgent({ root: flags.root });
     const result = await this.execute(plan);
     const outcomes = { started: this.isDryRun ? 'would be started' : 'started', unchanged: 'already running' };
     for (const { name, action, drained } of result.containers) {

@@ -9,7 +9,7 @@ import { advice } from '../../runtime/text/suggestion.js';
 import { inspectAll } from '../../servers/access/index.js';
 import { waitForHaproxy } from '../balancer/index.js';
 import { DEFAULT_ROOT, OWNER_LABEL, SERVICE_LABEL, withNeighbours } from '../registry/index.js';
-import { adviseOnRollout, BEING_REPLACED, isAgentRunning } from '../serving/index.js';
+import { adviseOnRollout, BEING_REPLACED } from '../serving/index.js';
 import { actOnEach } from './act-on-each.js';
 import type { DeploymentContext } from './context.js';
 import { findEnsembleServices } from './ensemble-services.js';
@@ -17,7 +17,7 @@ import { namesOf } from './remove.js';
 import { finalName } from './replace.js';
 import { wasCreatedFor } from './scope.js';
 import { isAsleep, markAsleep } from './sleep-mark.js';
-import { awaitReplica, awaitRunning, needsStart, NO_AGENT_WARNING, startContainer } from './start-replica.js';
+import { awaitReplica, awaitRunning, needsStart, startContainer } from './start-replica.js';
 
 export interface WokenServices {
   /** The names of the containers that were started. */
@@ -99,7 +99,6 @@ export async function awaitServices({ replicas }: WokenServices, base: Omit<Depl
     // The records of a container with a chroot are in another registry.
     if (!wasCreatedFor(container, context)) return awaitRunning(container, context);
     await awaitReplica(container, context);
-    if (!(await isAgentRunning(context))) context.observer.warn(NO_AGENT_WARNING);
   };
   await settleAll(replicas.map(awaitOne));
 }

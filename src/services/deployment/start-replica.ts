@@ -49,5 +49,3 @@ export async function awaitRunning(before: ContainerDetails, context: Deployment
   const container = (await context.engine.findContainer(before.id)) ?? before;
   await awaitHealthy({ container, wasRestarted: !isUp(before) }, context);
 }
-
-export const NO_AGENT_WARNING = 'No agent is running, so the containers are not registered';

@@ -3,12 +3,12 @@ import { isUp, type ContainerDetails } from '../../engine/index.js';
 import { settleAll } from '../../runtime/async/settle-all.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import type { SkippedReplica } from '../registry/replicas/index.js';
-import { adviseOnBrokenBalancers, BEING_REPLACED, isAgentRunning } from '../serving/index.js';
+import { adviseOnBrokenBalancers, BEING_REPLACED } from '../serving/index.js';
 import { actOnEach } from './act-on-each.js';
 import type { DeploymentContext } from './context.js';
 import { belongsToRollout, listLastingDrains, unfinishedRolloutError } from './restart-order.js';
 import { containersOf, describeSkip, selectAll, withLeases, type Selection } from './select-replicas.js';
-import { awaitReplica, needsStart, NO_AGENT_WARNING, startContainer } from './start-replica.js';
+import { awaitReplica, needsStart, startContainer } from './start-replica.js';
 
 interface StartedContainer {
   readonly name: string;
@@ -43,11 +43,10 @@ export async function planStart(
 }
 
 async function startAll(selections: readonly Selection[], context: DeploymentContext): Promise<StartResult> {
-  const { engine, observer } = context;
+  const { engine } = context;
   const containers = containersOf(selections);
   await actOnEach(containers.filter(needsStart), 'start', context, (container) => startContainer(container, engine));
   await settleAll(containers.map((container) => awaitReplica(container, context)));
-  if (!(await isAgentRunning(context))) observer.warn(NO_AGENT_WARNING);
   return toResult(selections);
 }
 

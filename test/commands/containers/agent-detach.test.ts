@@ -116,7 +116,7 @@ describe('containers agent --detach', () => {
   });
 
   it('refuses the state of a newer zkd, which does not prevent cluster down', async () => {
-    await writeFile(stateFileOf((await detach()).document), '{"version":2}');
+    await writeFile(stateFileOf((await detach()).document), '{"version":3}');
     expect([(await detach()).exitCode, (await down('--volumes')).exitCode]).toEqual([12, 0]);
   });
 });

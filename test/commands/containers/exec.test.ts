@@ -137,6 +137,10 @@ describe('while ZooKeeper is down, a name that may be a service', () => {
     expect(started).toMatchObject([{ container: name }]);
   });
 
+  it('selects that container if the ensemble does not exist, because no service does either', async () => {
+    expect(await world.run('containers:exec db --cluster missing -- true')).toMatchObject({ exitCode: 42 });
+  });
+
   it('selects that container for its log, and zkd says what is unknown', async () => {
     const { exitCode, stderr } = await world.run('containers:logs db');
     expect([exitCode, stderr]).toEqual([0, expect.stringContaining('unknown whether a service has that name')]);

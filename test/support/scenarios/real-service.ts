@@ -16,7 +16,7 @@ import { KILLED, withFlags, type RunningAgent, type ServiceEnvironment } from '.
 const PROGRAM = new URL('./service-drill-program.pl', import.meta.url);
 const CHANGE = /^(PUT|DELETE) |^POST \/containers\/(create|.*\/(start|stop|restart|rename))$/;
 /** The scenarios start and stop their own agent, and check what happens without one. */
-const STARTS_AGENT = /^(containers (run|restart|rollout)|config sync|lb up|cluster (up|start))\b/;
+const STARTS_AGENT = /^(containers (run|start|restart|rollout)|config sync|lb up|cluster (up|start))\b/;
 /** With this many requests, the chance to miss one of three servers is below one in a billion. */
 const SAMPLE_SIZE = 60;
 

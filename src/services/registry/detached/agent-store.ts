@@ -14,7 +14,7 @@ import type { ServerAddress } from '../../../zookeeper/index.js';
 import type { AgentProcesses } from './agent-processes.js';
 import type { AgentScope } from './scope.js';
 
-const VERSION = 1;
+const VERSION = 2;
 const LOG_RETENTION_MS = 7 * 24 * 3600 * 1000;
 const LOG_SUFFIX = /\.log(\.1)?$/;
 
