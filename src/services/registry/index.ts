@@ -41,9 +41,11 @@ export {
   HEALTH_POLICIES,
   labelledService,
   mayBelongToService,
+  NO_PORT,
   PAYLOADS,
   SERVICE_LABEL,
   springPayloadWarning,
+  type ServicePort,
 } from './records/labels.js';
 export { listRegistrations, viewEngine, type Registrations, type RegistryQuery } from './records/list-registrations.js';
 export {
@@ -76,13 +78,8 @@ export {
 export { readRegistry, type RegistryView } from './records/read-registry.js';
 export { DEFAULT_ROOT, encodeName, servicePath } from './records/registry-paths.js';
 export { observeContainers } from './agent/follow-engine.js';
-export {
-  chooseInstance,
-  findShortage,
-  STRATEGIES,
-  selectUsable,
-  type AddressedRegistration,
-} from './records/resolve.js';
+export { chooseInstance, findShortage, STRATEGIES, selectUsable } from './records/resolve.js';
+export { hasAddress, hasOnlyWorkers, isWorker, noAddressError, type AddressedRegistration } from './records/workers.js';
 export { selectContainer, selectInstance, selectInstances } from './records/select-instance.js';
 export { watchRegistrations, type RegistrationEvent } from './records/watch-registrations.js';
 export {

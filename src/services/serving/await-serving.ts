@@ -8,6 +8,8 @@ import {
   awaitRegistered,
   classifyContainer,
   describeContainerState,
+  hasAddress,
+  hasOnlyWorkers,
   hasStopped,
   selectEndpoints,
   effectiveHealth,
@@ -127,7 +129,7 @@ async function selectChecks(
     hasZeroWeight ? [] : [...(await queryOwn()), ...(await readStates(context.engine, inherited, instance))];
   const isUnchecked =
     mustAccept !== undefined && effectiveHealth(container) === null && (await queryBalancers()).length === 0;
-  const needsPort = isUnchecked && (await mustAccept());
+  const needsPort = isUnchecked && !hasOnlyWorkers(registrations) && (await mustAccept());
   if (isUnchecked && !needsPort)
     context.observer.warn(
       `${name} has no health check and no balancer on this engine, so zkd can only check that it keeps running`,
@@ -151,7 +153,7 @@ async function listProblems(
 
 /** Returns whether this machine can connect to the first TCP address of the instance within one second. */
 export async function acceptsConnections({ registrations }: Instance): Promise<boolean> {
-  const [registration] = selectEndpoints(registrations);
+  const [registration] = selectEndpoints(registrations.filter(hasAddress));
   if (!registration) return false;
   const socket = connect(registration.port, registration.address);
   try {

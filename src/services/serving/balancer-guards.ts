@@ -13,7 +13,7 @@ import {
 } from '../balancer/index.js';
 import { describeState, hasLostNetwork, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { isInstanceOf, listRegistrations, nextName, type AddressedRegistration } from '../registry/index.js';
+import { hasAddress, isInstanceOf, listRegistrations, nextName } from '../registry/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
 import { isGone } from './container-exits.js';
@@ -36,7 +36,7 @@ export async function findBalancerFailures(
   const balancers = containers.length === 0 ? [] : await findServingBalancers(context);
   if (balancers.length === 0) return failures;
   const listed = await listRegistrations(session, { root }, Promise.resolve(undefined));
-  const addressed = listed.registrations.filter((record): record is AddressedRegistration => record.problem === null);
+  const addressed = listed.registrations.filter(hasAddress);
   for (const balancer of balancers) {
     const { service } = balancer.creation;
     const servers = containers.flatMap((container) => {

@@ -2,7 +2,7 @@
 import type { ServerState } from '../balancer/index.js';
 import { readConnections } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { planDrainMark, SERVICE_LABEL, waitAgainIfDelayed } from '../registry/index.js';
+import { hasAddress, planDrainMark, SERVICE_LABEL, waitAgainIfDelayed } from '../registry/index.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -118,7 +118,7 @@ function listServicePorts({ container, registrations }: Instance): number[] {
   const toContainerPort = (port: number): number =>
     container.ports.find(({ hostPort }) => hostPort === port)?.containerPort ?? port;
   const labelledPort = Number(container.labels[SERVICE_LABEL.port]);
-  return [labelledPort, ...registrations.map(({ port }) => toContainerPort(port))];
+  return [labelledPort, ...registrations.filter(hasAddress).map(({ port }) => toContainerPort(port))];
 }
 
 /**

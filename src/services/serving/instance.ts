@@ -10,6 +10,7 @@ import type { ContainerDetails } from '../../engine/index.js';
 import { hasCode, ZkdError } from '../../errors.js';
 import {
   findAgent,
+  hasAddress,
   isInstanceOf,
   listRegistrations,
   listServices,
@@ -20,6 +21,7 @@ import {
   type HealthTimeout,
   type Marks,
   type AddressedRegistration,
+  type Registration,
 } from '../registry/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -38,7 +40,7 @@ export interface ServingContext extends Scope, HealthTimeout, Pick<ActionContext
 export interface Instance {
   readonly container: ContainerDetails;
   readonly view: EngineView;
-  readonly registrations: readonly AddressedRegistration[];
+  readonly registrations: readonly Registration[];
   readonly services: readonly string[];
   /** Whether Dubbo 3 has written one of its records. */
   readonly usesDubbo: boolean;
@@ -63,8 +65,7 @@ export async function findInstance(id: string, context: ServingContext): Promise
   const { name } = container;
   const found = await listRegistrations(session, { root }, Promise.resolve(view));
   const registrations = found.registrations.filter(
-    (registration): registration is AddressedRegistration =>
-      registration.container?.id === container.id && registration.problem === null,
+    (registration) => registration.container?.id === container.id && registration.problem === null,
   );
   const recorded = [...new Set(registrations.map(({ service }) => service))];
   const services =
@@ -123,7 +124,7 @@ export function endpointsOf({
   container,
   registrations,
 }: Pick<Instance, 'container' | 'registrations'>): readonly Pick<AddressedRegistration, 'address' | 'port'>[] {
-  if (registrations.length > 0) return registrations;
+  if (registrations.length > 0) return registrations.filter(hasAddress);
   const port = Number(container.labels[SERVICE_LABEL.port]);
   return container.networks.map(({ address }) => ({ address, port }));
 }

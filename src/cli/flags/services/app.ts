@@ -19,7 +19,7 @@ import {
   instanceDetailFlags,
   instanceDetailsOf,
   instanceIdFlag,
-  serviceFlags,
+  servicePortFlag,
   type InstanceDetailFlagValues,
 } from './registry.js';
 import { repeatedValues } from '../common/repeated.js';
@@ -129,11 +129,15 @@ export const changeFlags = asChanges({
     parse: async (input) => parseRemoval(input),
     summary: 'Remove a setting or one of its items, such as memory or env=NAME. Can be repeated.',
   })({ multiple: true, multipleNonGreedy: true }),
-  ...advanced({ port: serviceFlags.port, ...instanceFlags, ...connectEnvFlag }),
+  ...advanced({
+    port: servicePortFlag({ summary: 'Port that the program listens on, or none for a worker.' }),
+    ...instanceFlags,
+    ...connectEnvFlag,
+  }),
 });
 
 interface ChangeFlagValues extends AppFlagValues {
-  readonly port: number | undefined;
+  readonly port: DesiredApp['port'] | undefined;
   readonly unset?: readonly Removal[];
 }
 

@@ -2,7 +2,13 @@
 import { string as stringArg } from '@oclif/core/args';
 import { custom, option, string } from '@oclif/core/flags';
 import { invalidValue, ZkdError } from '../../../errors.js';
-import { ADVERTISE_MODES, DEFAULT_ROOT, PAYLOADS } from '../../../services/registry/index.js';
+import {
+  ADVERTISE_MODES,
+  DEFAULT_ROOT,
+  NO_PORT,
+  PAYLOADS,
+  type ServicePort,
+} from '../../../services/registry/index.js';
 import { parseNodePath } from '../znode/znode.js';
 import { repeatedValues } from '../common/repeated.js';
 
@@ -109,6 +115,13 @@ export const serviceFlags = {
   port: portFlag({ required: true, summary: 'Port that the program listens on (required).' }),
 };
 
+/** The port of a container that the agent registers, which may be a worker. */
+export const servicePortFlag = custom<ServicePort>({
+  env: 'ZKD_PORT',
+  helpValue: 'PORT|none',
+  parse: async (input) => (input === NO_PORT ? NO_PORT : parsePort(input, `, or ${NO_PORT}`)),
+});
+
 /** The flags of {@link serviceFlags} for a command that derives their defaults from an image. */
 export const derivedServiceFlags = {
   service: string({
@@ -116,7 +129,7 @@ export const derivedServiceFlags = {
     helpValue: 'NAME',
     summary: "Service name. [default: --name, or the image's name]",
   }),
-  port: portFlag({ summary: 'Its port. [default: the only published or exposed]' }),
+  port: servicePortFlag({ summary: 'Its port. [default: the only published or exposed]' }),
 };
 
 export const instanceIdFlag = {
@@ -167,9 +180,10 @@ function parseTag(input: string): string {
   throw new ZkdError('usage', 'A tag must not be empty');
 }
 
-function parsePort(input: string): number {
+function parsePort(input: string, alternative = ''): number {
   const port = Number(input);
-  if (!/^\d+$/.test(input) || port < 1 || port > 65_535) throw invalidValue('Port', input, 'a number from 1 to 65535');
+  if (!/^\d+$/.test(input) || port < 1 || port > 65_535)
+    throw invalidValue('Port', input, `a number from 1 to 65535${alternative}`);
   return port;
 }
 

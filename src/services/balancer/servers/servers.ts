@@ -1,6 +1,6 @@
 /** Converts registered instances to servers for HAProxy. Pure. */
 import { isIP } from 'node:net';
-import { selectEndpoints, type AddressedRegistration, type Registration } from '../../registry/index.js';
+import { hasAddress, selectEndpoints, type AddressedRegistration, type Registration } from '../../registry/index.js';
 import { compare } from '../../../runtime/compare.js';
 
 export interface Server {
@@ -38,10 +38,7 @@ export const hostNamesOf = (instances: readonly AddressedRegistration[]): string
  * mistake them for instances that the registry has lost, which it would keep in use for a while.
  */
 export const selectBalanced = (registrations: readonly Registration[]): AddressedRegistration[] =>
-  selectEndpoints(registrations).filter(
-    (registration): registration is AddressedRegistration =>
-      (registration.usable || registration.drained) && registration.problem === null,
-  );
+  selectEndpoints(registrations.filter(hasAddress)).filter(({ usable, drained }) => usable || drained);
 
 export const listDrainedKeys = (
   instances: readonly AddressedRegistration[],

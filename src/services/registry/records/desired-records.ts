@@ -10,6 +10,7 @@ import { isInstanceOf } from './container-services.js';
 import {
   describeIdSource,
   namedServices,
+  NO_PORT,
   SERVICE_LABEL,
   servicesOf,
   type LabelRules,
@@ -76,7 +77,8 @@ const WAITING_FOR_FILE: Obstacle = {
   kind: 'configuration',
   cause: 'it is waiting for its file from "zkd config sync"',
 };
-const NO_PORT = `it has no exposed port: set the label ${SERVICE_LABEL.port}`;
+const NO_ADDRESS = { address: null, port: null };
+const NO_EXPOSED_PORT = `it has no exposed port: set the label ${SERVICE_LABEL.port}`;
 
 /** Returns the records that a container should have, and the reason for each of its services that gets none. */
 export function desiredRecords(
@@ -107,7 +109,7 @@ export function desiredRecords(
   };
   const decisions = services.map(decide);
   const omitted = decisions.filter((decision) => 'cause' in decision);
-  const noPort: Obstacle = { kind: 'address', cause: problems.join('; ') || NO_PORT };
+  const noPort: Obstacle = { kind: 'address', cause: problems.join('; ') || NO_EXPOSED_PORT };
   const addressProblems = omitted.filter(({ kind }) => kind === 'address').map(({ cause }) => cause);
   const isSkipped = exclusion !== undefined && container.state === 'running' && services.length > 0;
   return {
@@ -170,7 +172,11 @@ function findEnsembleNetwork(
 export const defaultInstanceId = (
   containerId: string,
   { port, protocol = 'tcp' }: Pick<DesiredService, 'port'> & Partial<DesiredService>,
-) => `${containerId.slice(0, 12)}-${port}${protocol === 'udp' ? '-udp' : ''}`;
+): string => {
+  const shortId = containerId.slice(0, 12);
+  if (port === NO_PORT) return shortId;
+  return `${shortId}-${port}${protocol === 'udp' ? '-udp' : ''}`;
+};
 
 /** Returns the record, or the reason why there cannot be one. */
 function recordOf(
@@ -181,15 +187,18 @@ function recordOf(
 ): DesiredRecord | string {
   const { service, id, port, protocol, tags, metadata, weight, payload } = desired;
   const { id: containerId, name, image } = container;
+  const loss = describeLostNetwork(container);
+  // A worker needs no address, but it cannot reach ZooKeeper without its network.
+  if (port === NO_PORT && loss !== undefined) return withNetworkFix(loss);
+  const advertisement = {
+    advertise: effectiveAdvertiseMode(container, advertise),
+    protocol,
+    network,
+    hostAddress,
+    swarmAddress: engine.swarmAddress,
+  };
   try {
-    const address = serviceAddress(container, {
-      advertise: effectiveAdvertiseMode(container, advertise),
-      port,
-      protocol,
-      network,
-      hostAddress,
-      swarmAddress: engine.swarmAddress,
-    });
+    const address = port === NO_PORT ? NO_ADDRESS : serviceAddress(container, { ...advertisement, port });
     const record = {
       service,
       id,
@@ -204,7 +213,6 @@ function recordOf(
     };
     return { path: instancePath(root, service, id), record, idSource: describeIdSource(container, port) };
   } catch (error) {
-    const loss = describeLostNetwork(container);
     return loss === undefined ? describeAddressError(error, name) : withNetworkFix(loss);
   }
 }

@@ -37,9 +37,9 @@ export interface Registration {
   readonly metadata: Readonly<Record<string, string>>;
   readonly weight: number;
   /**
-   * Whether a balancer may send requests to the instance. That requires a valid record that is in service and has a
-   * weight above 0. Its container must not be known to be stopped or unhealthy, or to have lost its address. The
-   * health does not count if the container has the label `zkd.health=ignore`.
+   * Whether the instance may get requests, or is a worker in service. That requires a valid record that is in service
+   * and has a weight above 0. Its container must not be known to be stopped or unhealthy, or to have lost its address.
+   * The health does not count if the container has the label `zkd.health=ignore`.
    */
   readonly usable: boolean;
   /** Whether `containers drain` or a rollout has taken the instance out of service. */

@@ -14,7 +14,7 @@ import type { ZkdRecord } from './records.js';
 export const SERVICE_LABEL = {
   /** Name of the service. */
   service: 'zkd.service',
-  /** The port that the program listens on; required if the container exposes none or several. */
+  /** The port that the program listens on, or {@link NO_PORT}; required if the container exposes none or several. */
   port: 'zkd.port',
   /** The id of the instance. The default is the container's short id and the port. */
   id: 'zkd.id',
@@ -29,6 +29,10 @@ export const SERVICE_LABEL = {
   /** One of {@link PAYLOADS}. */
   payload: 'zkd.payload',
 } as const;
+
+/** The port of a worker, which is registered without an address. */
+export const NO_PORT = 'none';
+export type ServicePort = number | typeof NO_PORT;
 
 /** `zkd.metadata.<key>`: additional metadata for clients. */
 export const METADATA_LABEL = 'zkd.metadata.';
@@ -98,7 +102,7 @@ export interface LabelRules {
 export interface DesiredService {
   readonly service: string;
   readonly id: string | undefined;
-  readonly port: number;
+  readonly port: ServicePort;
   readonly protocol: ExposedPort['protocol'];
   readonly tags: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
@@ -154,7 +158,7 @@ export function servicesOf(container: LabelledContainer, rules: LabelRules): Des
 }
 
 /** Names the setting from which the id of a port's instance comes. Returns undefined for the default id. */
-export function describeIdSource(container: LabelledContainer, port: number): string | undefined {
+export function describeIdSource(container: LabelledContainer, port: ServicePort): string | undefined {
   const { labels } = container;
   const flag = RUN_LABEL in labels ? ', which --id or ZKD_ID of "zkd containers run" has set' : '';
   if (labels[SERVICE_LABEL.id]) return `the label ${SERVICE_LABEL.id}${flag}`;
@@ -173,7 +177,7 @@ export const springPayloadWarning = (service: string): string =>
 
 interface ZkdLabels {
   readonly service: string | undefined;
-  readonly port: number | undefined;
+  readonly port: ServicePort | undefined;
   readonly id: string | undefined;
   readonly tags: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
@@ -202,7 +206,7 @@ function parseZkdLabels(labels: LabelledContainer['labels']): ZkdLabels {
     id: labels[SERVICE_LABEL.id] || undefined,
     tags: splitTags(labels[SERVICE_LABEL.tags] ?? ''),
     metadata: Object.fromEntries(metadata),
-    port: read(SERVICE_LABEL.port, asPort, 'a number from 1 to 65535'),
+    port: read(SERVICE_LABEL.port, asPort, `a number from 1 to 65535, or ${NO_PORT}`),
     weight: read(SERVICE_LABEL.weight, asWeight, 'a number of at least 0') ?? 1,
   };
   // This only reports an invalid value, because `effectiveHealth` applies the label.
@@ -210,7 +214,8 @@ function parseZkdLabels(labels: LabelledContainer['labels']): ZkdLabels {
   return { ...parsed, payload: read(SERVICE_LABEL.payload, oneOf(PAYLOADS), formatList(PAYLOADS, 'or')), problems };
 }
 
-function asPort(text: string): number | undefined {
+function asPort(text: string): ServicePort | undefined {
+  if (text === NO_PORT) return NO_PORT;
   return /^\d{1,5}$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535 ? Number(text) : undefined;
 }
 
@@ -218,7 +223,7 @@ function asWeight(text: string): number | undefined {
   return /^\d+(\.\d+)?$/.test(text) && Number.isFinite(Number(text)) ? Number(text) : undefined;
 }
 
-type Port = Pick<ExposedPort, 'port' | 'protocol'>;
+type Port = Pick<DesiredService, 'port' | 'protocol'>;
 
 function portsOf(
   container: LabelledContainer,

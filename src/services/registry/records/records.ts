@@ -19,7 +19,7 @@ export interface ServiceRecord {
   readonly format: RecordFormat;
   /** The instance's name according to the record. */
   readonly name: string;
-  /** An IP address or a host name; null if the record has anything else, which `problem` then describes. */
+  /** An IP address or a host name; null for a worker, and for any other value, which `problem` then describes. */
   readonly address: string | null;
   readonly port: number | null;
   /** The time of the registration in ISO 8601, UTC. */
@@ -53,8 +53,9 @@ export interface ServiceRecord {
 export interface ZkdRecord {
   readonly service: string;
   readonly id: string;
-  readonly address: string;
-  readonly port: number;
+  /** The address and the port are null for a worker. */
+  readonly address: string | null;
+  readonly port: number | null;
   readonly registeredAtMs: number;
   readonly payload: 'none' | 'spring';
   readonly tags: readonly string[];
@@ -127,7 +128,7 @@ export function formatRecord(record: ZkdRecord): string {
     payload,
     registrationTimeUTC: registeredAtMs,
     serviceType: 'DYNAMIC',
-    uriSpec: uriSpecOf(address),
+    uriSpec: address === null ? null : uriSpecOf(address),
     zkd: {
       ...unknown,
       tags,
@@ -249,12 +250,14 @@ function parseCurator(
   const { instance_status: status, ...metadata } = payload;
   const time = record['registrationTimeUTC'];
   const containerName = asString(container['name']);
+  const isWorker = containerName !== null && record['address'] === null && record['port'] === null;
+  // A service may have a TLS port only.
+  const port = record['port'] ?? record['sslPort'];
   return {
     ...EMPTY_FIELDS,
     format,
     name: containerName ?? asString(record['name']) ?? nodeName(path),
-    // A service may have a TLS port only.
-    ...parseEndpoint(record['address'], record['port'] ?? record['sslPort']),
+    ...(isWorker ? { address: null, port: null } : parseEndpoint(record['address'], port)),
     registeredAt: typeof time === 'number' && Math.abs(time) <= 8.64e15 ? new Date(time).toISOString() : null,
     tags: asStringList(zkdFields['tags']),
     metadata: { ...metadata, ...asStringMap(zkdFields['metadata']) },

@@ -7,13 +7,11 @@ import { joinPath, unlessMissing, type ZooKeeperSession } from '../../../zookeep
 import { describeTags } from './filter-instances.js';
 import type { Registration } from './join-containers.js';
 import { encodeName, servicePath } from './registry-paths.js';
+import { hasAddress, type AddressedRegistration } from './workers.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
 export const STRATEGIES = ['round-robin', 'random', 'hash'] as const;
 export type Strategy = (typeof STRATEGIES)[number];
-
-/** An instance that has an address and a port. */
-export type AddressedRegistration = Registration & { readonly address: string; readonly port: number };
 
 export interface Choice {
   readonly strategy: Strategy;
@@ -23,12 +21,9 @@ export interface Choice {
   readonly tags?: readonly string[];
 }
 
-/** Returns the usable instances, in their original order. */
+/** Returns the usable instances that have an address, in their original order. */
 export function selectUsable(registrations: readonly Registration[]): AddressedRegistration[] {
-  return registrations.filter(
-    (instance): instance is AddressedRegistration =>
-      instance.usable && instance.address !== null && instance.port !== null,
-  );
+  return registrations.filter(hasAddress).filter(({ usable }) => usable);
 }
 
 /** What a service may have besides the registrations that are counted. */
@@ -45,7 +40,7 @@ export function findShortage(
   tags: readonly string[],
   { hasDenied = false, hasUdp = false }: Omissions = {},
 ): ZkdError | undefined {
-  const usableCount = selectUsable(registrations).length;
+  const usableCount = registrations.filter(({ usable }) => usable).length;
   const registered = registrations.length;
   if (usableCount >= minCount) return undefined;
   const amount = usableCount === 0 ? 'no usable instance' : `${usableCount} of ${minCount} usable instances`;

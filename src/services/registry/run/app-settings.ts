@@ -4,7 +4,7 @@ import { CONTAINER_USER_FOLDER, containerUserVariables, mountsUserFolder } from 
 import { ZkdError } from '../../../errors.js';
 import type { ContainerSpec, Labels, VolumeMount } from '../../../engine/index.js';
 import { parseStoredObject } from '../../../runtime/stored-format.js';
-import { METADATA_LABEL, SERVICE_LABEL, splitTags } from '../records/labels.js';
+import { METADATA_LABEL, NO_PORT, SERVICE_LABEL, splitTags, type ServicePort } from '../records/labels.js';
 import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
 import { EXPLICIT_LABEL, updateExplicitNames } from './explicit-names.js';
 import {
@@ -143,6 +143,11 @@ function normalizeMounts(mounts: readonly VolumeMount[] = []): VolumeMount[] {
   });
 }
 
+export function readPort(labels: Labels): ServicePort {
+  const text = labels[SERVICE_LABEL.port];
+  return text === NO_PORT ? NO_PORT : Number(text);
+}
+
 const filterKeys = <Value>(pairs: Readonly<Record<string, Value>>, isKept: (key: string) => boolean) =>
   Object.fromEntries(Object.entries(pairs).filter(([key]) => isKept(key)));
 
@@ -160,7 +165,7 @@ export function readSettings(spec: ContainerSpec): AppSettings {
     .map(([key, value]) => [key.slice(METADATA_LABEL.length), value] as const);
   return {
     ...spec,
-    port: Number(labels[SERVICE_LABEL.port]),
+    port: readPort(labels),
     connectNames,
     id: labels[SERVICE_LABEL.id],
     tags: splitTags(labels[SERVICE_LABEL.tags] ?? ''),

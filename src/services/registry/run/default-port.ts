@@ -3,7 +3,8 @@ import type { Engine } from '../../../engine/index.js';
 import { chooseImage, previewImage, type ImageRequest } from '../../../engine/images/index.js';
 import { ZkdError } from '../../../errors.js';
 import { formatList } from '../../../runtime/text/plural.js';
-import { SERVICE_LABEL } from '../records/labels.js';
+import { SERVICE_LABEL, type ServicePort } from '../records/labels.js';
+import { readPort } from './app-settings.js';
 import { containerNames, type AppWithoutPort } from './run-plan.js';
 
 interface PortContext {
@@ -13,7 +14,7 @@ interface PortContext {
 }
 
 interface DefaultPort {
-  readonly port: number;
+  readonly port: ServicePort;
   /** Whether the pull policy has been applied, so that the image must not be pulled again. */
   readonly hasChosenImage: boolean;
 }
@@ -47,17 +48,20 @@ async function listTcpPorts(imageId: string, engine: Engine): Promise<number[]> 
 }
 
 /** Returns a port for a dry run that cannot know it, such that no existing container seems to differ in it. */
-async function assumePort(app: AppWithoutPort, engine: Engine): Promise<number> {
+async function assumePort(app: AppWithoutPort, engine: Engine): Promise<ServicePort> {
   const names = containerNames(app);
   const containers = await engine.listContainers({ [SERVICE_LABEL.port]: true });
   const existing = containers.find(({ name }) => names.includes(name));
-  return Number(existing?.labels[SERVICE_LABEL.port] ?? 0);
+  return existing ? readPort(existing.labels) : 0;
 }
 
 function noSinglePortError(image: string, published: readonly number[], exposed: readonly number[]): ZkdError {
   const ofFlags = published.length === 0 ? '' : `the ports ${formatList(published.map(String))} are published, and `;
   const ofImage = exposed.length === 0 ? 'no TCP port' : `the TCP ports ${formatList(exposed.map(String))}`;
   return new ZkdError('usage', `The port of the service is not clear: ${ofFlags}image "${image}" exposes ${ofImage}`, {
-    suggestions: ['--port PORT, where PORT is the port that the program listens on'],
+    suggestions: [
+      '--port PORT, where PORT is the port that the program listens on',
+      '--port none, if it takes no requests',
+    ],
   });
 }

@@ -3,7 +3,7 @@ import { digest } from '../../../runtime/digest.js';
 import { APP_LABEL, containerUserVariables } from '../../../cluster/index.js';
 import { ZkdError } from '../../../errors.js';
 import type { ContainerSpec, FileEntry } from '../../../engine/index.js';
-import { METADATA_LABEL, SERVICE_LABEL, type HealthPolicy } from '../records/labels.js';
+import { METADATA_LABEL, SERVICE_LABEL, type HealthPolicy, type ServicePort } from '../records/labels.js';
 import { CONNECT_VARIABLE, ownerLabels, RUN_LABEL, type Owner } from '../records/ownership.js';
 import type { ZkdRecord } from '../records/records.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
@@ -29,7 +29,7 @@ export type ContainerSettings = Pick<
 export interface DesiredApp {
   readonly service: string;
   /** The port that the program in the container listens on. */
-  readonly port: number;
+  readonly port: ServicePort;
   readonly replicas: number;
   /** The name of the containers. The default is the service's name and a number. */
   readonly name?: string;
