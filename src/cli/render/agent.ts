@@ -28,7 +28,8 @@ export function renderRecordChanges(changes: RegisterOnceResult['changes'], styl
     const label = isDryRun
       ? DRY_RUN_LABELS[type].padEnd('would deregister'.length)
       : type.padEnd('deregistered'.length);
-    const location = type === 'deregistered' ? '' : ` at ${formatServer({ host: address, port })}`;
+    const hasLocation = type !== 'deregistered' && address !== null && port !== null;
+    const location = hasLocation ? ` at ${formatServer({ host: address, port })}` : '';
     return `${style[COLOURS[type] ?? 'good'](label)} ${service}/${id}: ${container}${location}`;
   });
 }

@@ -4,6 +4,9 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import {
   describeAgentWait,
   findShortage,
+  hasOnlyWorkers,
+  isWorker,
+  noAddressError,
   selectEndpoints,
   withTags,
   type AddressedRegistration,
@@ -36,6 +39,8 @@ interface Requirement {
   readonly minCount: number;
   readonly tags: readonly string[];
   readonly isWaiting: boolean;
+  /** Whether instances without an address count. Otherwise a service that has only such instances is refused. */
+  readonly countsWorkers?: boolean;
 }
 
 interface RegistryReader {
@@ -57,9 +62,11 @@ export class InstanceCheck {
 
   /** Returns the instances with the tags if enough of them are usable, and otherwise the error for the shortage. */
   async run(session: ZooKeeperSession): Promise<readonly Registration[] | ZkdError> {
-    const { service, minCount, tags } = this.#requirement;
+    const { service, minCount, tags, countsWorkers = false } = this.#requirement;
     const listing = await this.#reader.read(session);
-    const { registrations, denied } = listing;
+    const { denied } = listing;
+    if (!countsWorkers && hasOnlyWorkers(listing.registrations)) throw noAddressError(service);
+    const registrations = listing.registrations.filter((registration) => countsWorkers || !isWorker(registration));
     const candidates = selectEndpoints(registrations, tags);
     const hasUdp = candidates.length < withTags(registrations, tags).length;
     const shortage = findShortage(service, candidates, minCount, tags, { hasDenied: denied.length > 0, hasUdp });

@@ -25,6 +25,7 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
     'timeout',
     'partial',
     'denied',
+    'refused',
   ];
   static override summary = 'Print the address of an instance of a service.';
   static override description = `Prints HOST:PORT of an instance that is healthy and in service, or exits with 3 if there is none. By default, each call returns the next instance, even across processes and machines. All strategies respect the weights of the instances.

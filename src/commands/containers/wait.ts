@@ -2,20 +2,21 @@ import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { minCountFlag, timeoutFlag } from '../../cli/flags/common/wait.js';
 import { replicasArgument, rootFlag } from '../../cli/flags/services/registry.js';
 import { NO_EXPLANATION, readListing, type RegistryListing } from '../../cli/shared/registry-listing.js';
-import { InstanceCheck, toResolvedInstance, type ResolvedInstance } from '../../cli/shared/usable-instances.js';
+import { InstanceCheck } from '../../cli/shared/usable-instances.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import {
   labelledService,
-  selectUsable,
   type Explanation,
+  type Registration,
   type UnregisteredQuery,
 } from '../../services/registry/index.js';
 import { findNamedContainer } from '../../services/registry/replicas/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
 interface WaitResult {
-  readonly instances: readonly ResolvedInstance[];
+  /** The address and the port of a worker are null. */
+  readonly instances: readonly Pick<Registration, 'service' | 'address' | 'port' | 'id'>[];
 }
 
 export default class ContainersWait extends RegistryCommand<WaitResult> {
@@ -45,17 +46,17 @@ Unlike "docker wait", this command does not wait for an exit.`;
     const { service } = args;
     const minCount = flags['min-instances'] ?? 1;
     const check = new InstanceCheck(
-      { service, minCount, tags: [], isWaiting: true },
+      { service, minCount, tags: [], isWaiting: true, countsWorkers: true },
       {
         read: (session) => this.#read(session, flags.root, service, minCount),
         explain: (session, listing) => this.#explain(session, listing),
         output: this.output,
       },
     );
-    const condition = check.toCondition(async (candidates) => selectUsable(candidates));
+    const condition = check.toCondition(async (candidates) => candidates.filter(({ usable }) => usable));
     const usable = await this.sessions.waitFor(condition, flags.timeout);
     this.output.print(`${service}: ${formatCount(usable.length, 'usable instance')}`);
-    return { instances: usable.map(toResolvedInstance) };
+    return { instances: usable.map(({ service, address, port, id }) => ({ service, address, port, id })) };
   }
 
   async #explain(session: ZooKeeperSession, listing: RegistryListing): Promise<Explanation> {

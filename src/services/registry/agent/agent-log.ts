@@ -51,7 +51,8 @@ export class AgentLog {
 
   reportChange({ type, path, service, id, container, address, port }: RecordChange, isStopping: boolean): void {
     const cause = isStopping ? ' got its stop signal' : '';
-    const detail = type === 'deregistered' ? cause : ` at ${formatServer({ host: address, port })}`;
+    const location = address === null || port === null ? '' : ` at ${formatServer({ host: address, port })}`;
+    const detail = type === 'deregistered' ? cause : location;
     const message = `${service}/${id}: ${container}${detail}`;
     this.#write({ level: 'info', event: type, message, service, id, container, path });
   }

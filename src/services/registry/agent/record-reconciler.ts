@@ -14,8 +14,8 @@ export interface RecordChange {
   readonly service: string;
   readonly id: string;
   readonly container: string;
-  readonly address: string;
-  readonly port: number;
+  readonly address: string | null;
+  readonly port: number | null;
 }
 
 interface HeldRecord {
@@ -109,8 +109,8 @@ export class RecordReconciler {
       service,
       id,
       container: record.container?.name ?? record.name,
-      address: address ?? '',
-      port: port ?? 0,
+      address,
+      port,
     });
   }
 
