@@ -6,6 +6,7 @@ import { isUnavailable } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import {
   explainUnregistered,
+  findOwnName,
   viewEngine,
   type EngineView,
   type Explanation,
@@ -34,6 +35,12 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
       },
     });
     return this.#identity;
+  }
+
+  /** Returns the name of the ensemble's own replica if this is its default name, and otherwise the name itself. */
+  protected async findOwnName(name: string): Promise<string> {
+    const target = await this.targets.first();
+    return target.kind === 'ensemble' ? findOwnName(name, target.cluster, await this.engine()) : name;
   }
 
   /** Reads the containers of the engine. If the engine is unavailable, warns once and returns undefined. */

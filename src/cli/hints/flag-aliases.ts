@@ -5,7 +5,6 @@
 import type { FlagDefinition, Invocation } from '../input/invocation.js';
 import { acceptsBareCommand, FLAGS_BEFORE_COMMAND, rejectsStrayValues } from './table/arguments.js';
 import { FLAG_ALIASES, type FlagAlias } from './table/flags.js';
-import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 
 export interface ResolvedLine {
   readonly argv: string[];
@@ -34,10 +33,6 @@ interface Spelling {
 
 const looksLikeFlag = (word: string): boolean => /^-\D/.test(word);
 
-/** Whether a word after a flag is more likely a stray value, as in `--wait 30s`, than the name of a program. */
-const looksLikeValue = (word: string): boolean =>
-  /^\d+(?:ms|[smh])?$|^\w+=/.test(word) || parseBoolean(word) !== undefined;
-
 /** `argv` has the words before `--`. Unknown flags stay as they are, so that the parser reports them. */
 export function resolveFlagAliases(argv: readonly string[], { command, flags, child }: Invocation): ResolvedLine {
   const summary = { name: command, flags: Object.keys(flags) };
@@ -48,9 +43,10 @@ export function resolveFlagAliases(argv: readonly string[], { command, flags, ch
   const mayHaveCommand = child === undefined && acceptsBareCommand(summary);
   const resolved: string[] = [];
   const untranslated: string[] = [];
+  let followsFlag = false;
   for (let index = 0; index < argv.length; index += 1) {
     const word = argv[index] ?? '';
-    const isStray = rejectsStrayValues(summary) && argv[index - 1] !== untranslated[0] && looksLikeValue(word);
+    const isStray = rejectsStrayValues(summary) && followsFlag;
     const followsArgument = mayHaveCommand && untranslated.length > 0 && !untranslated.some(looksLikeFlag);
     if (followsArgument && untranslated.length === 1 && !isStray && isUsersCommand(argv.slice(index), known, command))
       return { argv: resolved, child: argv.slice(index) };
@@ -60,6 +56,7 @@ export function resolveFlagAliases(argv: readonly string[], { command, flags, ch
     const isDropped = isInCommand && translation !== undefined && isValueAlias(word, known);
     if (!isDropped) resolved.push(...(translation?.words ?? [word]));
     if (!translation) untranslated.push(word);
+    followsFlag = translation !== undefined;
     if (translation?.includesNext) index += 1;
   }
   return { argv: resolved, child };

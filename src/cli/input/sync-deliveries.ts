@@ -10,6 +10,7 @@ import {
   type DeliveryOverrides,
   type DeliverySpec,
   type LookupContext,
+  type TargetSelector,
 } from '../../services/configuration/index.js';
 import { deliveryRulesOf, desiredTargetsOf, type DeliveryFlagValues } from '../flags/config/delivery.js';
 import { readInput } from '../flags/znode/znode.js';
@@ -33,23 +34,27 @@ interface SyncInput {
   readonly flags: SyncFlagValues;
   readonly invocation: Invocation;
   readonly stdin: Parameters<typeof readInput>[1];
+  /** Returns the name of the container that the name in a target means. */
+  readonly findOwnName: (name: string) => Promise<string>;
 }
 
 /** Checks the flags and reads the template, which needs neither ZooKeeper nor the engine. */
-export async function readSyncInput({ prefixes, flags, invocation, stdin }: SyncInput): Promise<DeliveryFinder> {
+export async function readSyncInput(input: SyncInput): Promise<DeliveryFinder> {
+  const { prefixes, flags, invocation, stdin } = input;
   const { service, template, format, root, registry } = flags;
   const hasSource = prefixes.length > 0 || template !== undefined;
   if (!hasSource && service !== undefined) return createRepetition(service, flags, invocation);
-  const selector = desiredTargetsOf(flags);
+  const desired = desiredTargetsOf(flags);
   if (!hasSource) throw new ZkdError('usage', 'Nothing to deliver: pass PREFIX or --template FILE');
   const { owner, after } = deliveryRulesOf(flags);
-  const settings = { selector, owner, after, roots: { root, registry } };
+  const settings = { owner, after, roots: { root, registry } };
   if (template !== undefined) {
     if (prefixes.length > 0) throw new ZkdError('usage', 'PREFIX cannot be used with --template');
     const source = templateSource(asUtf8(await readInput(template, stdin, TEMPLATE_SIZE_LIMIT)));
-    return async () => [{ ...settings, source }];
+    return async () => [{ ...settings, selector: await withOwnNames(desired, input), source }];
   }
   return async (lookUp) => {
+    const selector = await withOwnNames(desired, input);
     const groups =
       format === undefined
         ? await lookUp((context) => groupByFormat(selector, context))
@@ -60,6 +65,12 @@ export async function readSyncInput({ prefixes, flags, invocation, stdin }: Sync
       source: keysSource(prefixes, chosen),
     }));
   };
+}
+
+async function withOwnNames(selector: TargetSelector, { findOwnName }: SyncInput): Promise<TargetSelector> {
+  if (selector.kind === 'service') return selector;
+  const targets = selector.targets.map(async ({ container, path }) => ({ container: await findOwnName(container), path }));
+  return { kind: 'named', targets: await Promise.all(targets) };
 }
 
 /** Only flags on the command line override the stored settings. A variable was probably meant for other deliveries. */

@@ -108,7 +108,8 @@ Containers are updated one at a time, and each must be healthy again before the 
     const { args, flags } = await this.parse(ConfigSync);
     const prefixes = (args.prefix ?? []).map(parseKey);
     const { invocation, context } = this;
-    const findDeliveries = await readSyncInput({ prefixes, flags, invocation, stdin: context.stdin });
+    const findOwnName = (name: string): Promise<string> => this.findOwnName(name);
+    const findDeliveries = await readSyncInput({ prefixes, flags, invocation, stdin: context.stdin, findOwnName });
     return this.sessions.retryStart(async () => {
       const warning = await describeLoneProfile(this.sessions.openSession, flags.root, prefixes);
       if (warning !== undefined) this.output.printWarning(warning);

@@ -94,7 +94,7 @@ export default class ContainersRegister extends SessionCommand<RegisterResult> {
     };
     if (payload === 'spring') this.output.printWarning(springPayloadWarning(service));
     return this.sessions.run(async (session, signal) => {
-      const containerId = await selectContainer(args.instance, { engine, session, root });
+      const containerId = await selectContainer(await this.findOwnName(args.instance), { engine, session, root });
       const plan = await planRegistration(session, engine, containerId, request);
       const registered = { ...(await this.execute(plan)), dryRun: this.isDryRun };
       this.output.summarize(`${registered.path}: ${formatServer({ host: registered.address, port: registered.port })}`);

@@ -1,6 +1,6 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
-import { readDependentLabels, readInternalAccess, readUserFolder, SETTINGS } from '../../cluster/index.js';
+import { readUserFolder, SETTINGS } from '../../cluster/index.js';
 import {
   appSettings,
   connectEnvFlag,
@@ -21,6 +21,7 @@ import {
   resolveJobTimeouts,
   type JobFlagValues,
 } from '../../cli/flags/services/job.js';
+import { configFlag, readStartFiles, reloadSignalFlag } from '../../cli/flags/services/start-files.js';
 import { lockTimeoutFlag } from '../../cli/flags/sessions/lock-timeout.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { createHolder } from '../../cli/base/holder.js';
@@ -29,8 +30,8 @@ import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js
 import { rejectOnWindows } from '../../cli/native-windows.js';
 import { rejectJobInput } from '../../cli/input/job-input.js';
 import { writeAndWait } from '../../cli/terminal/write-and-wait.js';
-import { preferEnsembleOnNetwork } from '../../cli/target/service-target.js';
-import type { Engine } from '../../engine/index.js';
+import { findContainerTarget } from '../../cli/target/container-target.js';
+import type { ContainerSummary, Engine } from '../../engine/index.js';
 import type { PullPolicy } from '../../engine/images/index.js';
 import { isInterruption, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -41,25 +42,23 @@ import {
   CONNECT_VARIABLE,
   createJobName,
   deriveServiceName,
-  fullNetworkName,
-  parseIdentity,
   planContainers,
-  resolveOnNetwork,
   servicePath,
   springPayloadWarning,
   type AgentCheck,
   type AppWithoutPort,
   type Job,
   type RunPreview,
-  type RunRequest,
   type RunResult,
+  type StartFileWriter,
 } from '../../services/registry/index.js';
+import { planStartFiles, type StartFilesRequest } from '../../services/configuration/index.js';
+import { awaitBalanced } from '../../services/serving/index.js';
 import { loadJobs } from '../../services/recipes/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import { isLoopback } from '../../runtime/loopback.js';
 import { step } from '../../runtime/step-observer.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
@@ -70,10 +69,6 @@ type AppFlags = AppFlagValues & {
 };
 
 type TargetFlags = SessionFlagValues & EngineFlagValues & { readonly network?: string; readonly root: string };
-
-interface ContainerTarget extends Pick<RunRequest, 'network' | 'connect' | 'ensemble' | 'owner'> {
-  readonly readCaCertificate?: () => Promise<string | undefined>;
-}
 
 interface ContainersRunResult extends RunResult {
   readonly dryRun: boolean;
@@ -113,13 +108,13 @@ export default class ContainersRun extends RegistryCommand<ContainersRunDocument
   static override changes = true;
   static override summary = "Start containers of a service, or run a job, on an ensemble's network.";
   static override usage = 'containers run IMAGE [-- COMMAND...]';
-  static override description = `The containers are named SERVICE-1, SERVICE-2 and so on. They get the connection string in ${CONNECT_VARIABLE}, and labels that make "zkd containers agent" register them. A command for the image goes last.
-Running the command again creates missing containers, and starts or reconnects existing ones. It replaces only those that a temporary ensemble has left behind. Use "zkd containers rollout" for changes. --rm runs a job, which gets no stdin.`;
+  static override description = `The containers are named SERVICE-1, SERVICE-2 and so on, or ENSEMBLE-SERVICE-1 if another ensemble has that name. They get the connection string in ${CONNECT_VARIABLE}, and labels that make the agent register them.
+Running the command again creates missing containers, and starts stopped ones. Use "zkd containers rollout" for changes. --rm runs a job, which gets no stdin.`;
   static override examples = [
     { description: 'Start the service nginx on port 80', command: '<%= config.bin %> containers run nginx:1.28' },
     {
-      description: 'Start three replicas, and wait until the agent has registered them',
-      command: '<%= config.bin %> containers run --service web --replicas 3 --wait nginx:1.28',
+      description: 'Start three replicas with a configuration file, and wait until they serve',
+      command: '<%= config.bin %> containers run --service web --replicas 3 --config shop:/tmp/shop.json --wait nginx:1.28',
     },
     {
       description: 'Set a variable, a volume, a memory limit and a host port',
@@ -141,13 +136,14 @@ Running the command again creates missing containers, and starts or reconnects e
       env: 'ZKD_CONTAINERS_WAIT',
       allowNo: true,
       default: false,
-      summary: 'Wait until all containers are registered, and healthy or up for two seconds.',
+      summary: 'Wait until all containers are registered, healthy or up for 2s, and in their balancer.',
     }),
     name: string({
       env: 'ZKD_CONTAINERS_NAME',
       helpValue: 'NAME',
       summary: 'Container name; replicas get a number appended.',
     }),
+    ...configFlag,
     ...jobFlags,
     ...containerFlags,
     network: custom({
@@ -158,6 +154,7 @@ Running the command again creates missing containers, and starts or reconnects e
     })(),
     ...dryRunFlag,
     ...advanced({
+      ...reloadSignalFlag,
       ...instanceFlags,
       ...connectEnvFlag,
       'user-files': string({
@@ -191,25 +188,40 @@ Running the command again creates missing containers, and starts or reconnects e
     await this.targets.selectForContainer(flags.network);
     const desired = await this.#desiredApp(args.image, flags.rm ? this.#withJobName(args.image, flags) : flags);
     checkRun(desired);
+    const startFiles = readStartFiles(flags, this.context.env);
     // Validate the service name now. Otherwise `--wait` would reject a reserved name only after the containers have
     // started.
     if (flags.wait) servicePath(flags.root, desired.service);
     if (desired.payload === 'spring') this.output.printWarning(springPayloadWarning(desired.service));
     const engine = await this.engine();
-    const { readCaCertificate, ...target } = await this.#findZooKeeper(engine, flags);
+    const { targets, identity, output } = this;
+    const { readCaCertificate, ...target } = await findContainerTarget(flags, { engine, targets, identity, output });
     const userFolder = flags['user-files'];
     const hasUser = userFolder !== undefined;
     const files = hasUser
       ? await readUserFolder(userFolder, { connect: target.connect, caCertificate: await readCaCertificate?.() })
       : undefined;
-    if (flags.rm)
-      return this.#runJob({ ...desired, ...target, name: desired.name ?? desired.service, hasUser, files }, flags);
+    if (flags.rm) {
+      const writeStartFiles = startFiles && (await this.#planStartFiles({ ...startFiles, service: null }, []));
+      // The lock has a session of its own, and a job without one must not depend on ZooKeeper.
+      await this.sessions.first?.session.close();
+      const name = desired.name ?? desired.service;
+      return this.#runJob({ ...desired, ...target, name, hasUser, files, writeStartFiles }, flags);
+    }
     // Connect before starting any container, so that the command fails early if `--wait` cannot get a session.
     const session = flags.wait ? await this.sessions.openSession() : undefined;
     const signal = this.interruption();
     const plan = await planContainers(
-      { ...desired, ...target, port: flags.port, hasUser, files },
-      { engine, signal, pull: flags.pull, isDryRun: this.isDryRun, observer: await this.output.observer() },
+      { ...desired, ...target, port: flags.port, hasUser, files, startFiles: startFiles?.files },
+      {
+        engine,
+        signal,
+        pull: flags.pull,
+        isDryRun: this.isDryRun,
+        observer: await this.output.observer(),
+        planStartFiles:
+          startFiles && ((replicas) => this.#planStartFiles({ ...startFiles, service: desired.service }, replicas)),
+      },
     );
     const result = await this.execute(plan);
     if ('plan' in result) {
@@ -223,6 +235,13 @@ Running the command again creates missing containers, and starts or reconnects e
       this.output.summarize(`${this.output.style.stdout.strong(name)}: ${action}`);
     this.output.suggestNext(agent?.startCommand ?? cmd`zkd containers ls ${desired.service}`);
     return { ...result, dryRun: false };
+  }
+
+  async #planStartFiles(request: StartFilesRequest, replicas: readonly ContainerSummary[]): Promise<StartFileWriter> {
+    const session = this.sessions.first?.session ?? (await this.sessions.openSession());
+    const signal = this.interruption();
+    const context = { session, engine: await this.engine(), signal, warn: this.output.printWarningOnce };
+    return unlessAborted(planStartFiles(request, replicas, context), signal);
   }
 
   /** ZKD_CONTAINERS_NAME does not apply to a job, because it names the containers of a service. */
@@ -314,6 +333,8 @@ Running the command again creates missing containers, and starts or reconnects e
       remedies,
     };
     await step({ observer, signal }, stepName, () => unlessAborted(awaitStable(session, engine, request), signal));
+    const serving = { ...(await this.identity.read(engine)), ...request, engine, session };
+    await unlessAborted(awaitBalanced(service, request.containers, serving), signal);
   }
 
   async #desiredApp(reference: string, flags: AppFlags): Promise<AppWithoutPort> {
@@ -323,36 +344,5 @@ Running the command again creates missing containers, and starts or reconnects e
     const image = SETTINGS.image.parse(reference);
     const service = flags.service ?? name ?? (await deriveServiceName(image, await this.engine()));
     return { ...app, service, replicas, name, container: { ...app.container, image } };
-  }
-
-  async #findZooKeeper(engine: Engine, flags: TargetFlags): Promise<ContainerTarget> {
-    const explicitNetwork = flags.network === undefined ? undefined : await fullNetworkName(engine, flags.network);
-    const target = await preferEnsembleOnNetwork(await this.targets.first(), explicitNetwork, this.targets.context);
-    if (target.kind !== 'ensemble') {
-      const connect = formatConnectString(target.connect);
-      if (explicitNetwork === undefined) {
-        throw new ZkdError('usage', '--connect requires --network', {
-          suggestions: ['--network NAME'],
-        });
-      }
-      if (target.connect.servers.some(({ host }) => isLoopback(host)))
-        this.output.printWarning(`Inside a container, ${connect} refers to that container itself, not to this machine`);
-      const identity = await this.identity.read(engine);
-      const servers = (await resolveOnNetwork(engine, explicitNetwork, target.connect.servers)) ?? identity;
-      const dependentLabels = await readDependentLabels(engine, parseIdentity(identity.cluster, connect).cluster);
-      const owner = { remote: this.targets.selection.remote?.name, servers, root: flags.root, dependentLabels };
-      return { network: explicitNetwork, connect, ensemble: connect, owner };
-    }
-    const { cluster } = target;
-    const { id: ensembleId, ...access } = await readInternalAccess(engine, cluster);
-    const owner = {
-      cluster,
-      ensembleId,
-      root: flags.root,
-      dependentLabels: await readDependentLabels(engine, cluster),
-    };
-    if (explicitNetwork === undefined || explicitNetwork === access.network)
-      return { ...access, ensemble: cluster, owner };
-    throw new ZkdError('usage', `Ensemble "${cluster}" is on network "${access.network}", not on "${explicitNetwork}"`);
   }
 }

@@ -70,11 +70,11 @@ Unlike "docker wait", this command does not wait for an exit.`;
     const listing = await readListing(session, this.#selected, this.engineView(), this.output);
     const { view, registrations } = listing;
     if (!view || registrations.length > 0) return listing;
-    const container = findNamedContainer(name, view);
+    const container = findNamedContainer(await this.findOwnName(name), view);
     if (!container || view.containers.some(({ labels }) => labelledService(labels) === name)) return listing;
     // The agent may name a service after its first container, and others may follow.
     if (minCount > 1 && labelledService(container.labels) === undefined) return listing;
-    this.#selected = { root, name };
+    this.#selected = { root, name: container.name };
     const all = await readListing(session, { root }, Promise.resolve(view), this.output);
     return { ...all, registrations: all.registrations.filter((record) => record.container?.id === container.id) };
   }

@@ -2,6 +2,7 @@
  * Stores configuration in ZooKeeper and delivers it to containers. Commands and other modules import from here only.
  */
 export type { AfterDelivery } from './delivery/after-delivery.js';
+export { planStartFiles, type StartFilesRequest } from './delivery/before-start.js';
 export { changeKeys, type ChangeResult } from './store/change.js';
 export type { DeliverySpec } from './delivery/plan-delivery.js';
 export type { DeliveryResult } from './delivery/service-delivery.js';

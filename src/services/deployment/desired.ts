@@ -7,9 +7,12 @@ import {
   changeSettings,
   containerNames,
   describeSuccessor,
+  defaultNameOf,
+  hasFallbackName,
   ownerOf,
   OWNER_LABEL,
   readDigests,
+  renameReplica,
   RUN_LABEL,
   type SettingChanges,
   type Successor,
@@ -92,7 +95,8 @@ export function desiredAfterUpdate(
   const { service, name, image, changes } = update;
   const isSelected = (candidate: string): boolean =>
     name === undefined || candidate === name || seriesOf(candidate) === name;
-  const present = all.filter((revision) => isSelected(nameOf(revision)));
+  const namesOf = ({ spec }: Revision): string[] => [spec.name, defaultNameOf({ labels: {}, ...spec }) ?? spec.name];
+  const present = all.filter((revision) => namesOf(revision).some(isSelected));
   const [first] = present;
   if (!first)
     throw new ZkdError('not-found', `Service "${service}" has no container named "${name}"`, {
@@ -100,14 +104,14 @@ export function desiredAfterUpdate(
       details: { service },
     });
   const presentNames = present.map(nameOf);
-  const names = desiredNames(update, presentNames);
+  const names = desiredNames(update, present);
   // Existing containers may each have their own host port or id. So the settings are validated for several replicas
   // only if the update could give the same port or id to several containers.
   const mayShareValues = changes.set.id !== undefined || !!changes.set.ports?.length || update.replicas !== undefined;
   const replicasToValidate = mayShareValues ? names.length : 1;
   const revisions = names.map((containerName): Revision => {
     const template = present.find((revision) => nameOf(revision) === containerName) ?? first;
-    const spec = changeSettings({ ...template.spec, name: containerName }, changes, replicasToValidate);
+    const spec = changeSettings(renameReplica(template.spec, containerName), changes, replicasToValidate);
     return image === undefined ? { ...template, spec } : { spec: withImage(spec, image, digest(image)), imageId };
   });
   return { revisions, removed: presentNames.filter((presentName) => !names.includes(presentName)) };
@@ -117,7 +121,8 @@ export function desiredAfterUpdate(
  * Returns the container names after an update. They are the names that `containers run` uses, so that repeating that
  * command with the new number of replicas changes nothing.
  */
-function desiredNames({ service, name, replicas }: Update, present: readonly string[]): readonly string[] {
+function desiredNames({ service, name, replicas }: Update, revisions: readonly Revision[]): readonly string[] {
+  const present = revisions.map(nameOf);
   if (replicas === undefined || (replicas === 1 && present.length === 1)) return present;
   const allSeries = name === undefined ? [...new Set(present.map(seriesOf))] : [name];
   const [series = service] = allSeries;
@@ -129,6 +134,8 @@ function desiredNames({ service, name, replicas }: Update, present: readonly str
         suggestions: allSeries.map((candidate) => cmd`--name ${candidate}`),
       },
     );
+  const fallback = revisions.find(({ spec }) => hasFallbackName(spec));
+  if (fallback) return containerNames({ service, series: seriesOf(nameOf(fallback)), replicas });
   return containerNames({ service, name: series === service ? undefined : series, replicas });
 }
 

@@ -1,18 +1,9 @@
 /** Decides whether a new container may run at the same time as the one that it replaces. */
-import { isUp, type ContainerSpec, type ContainerSummary, type Engine, type VolumeMount } from '../../engine/index.js';
+import { isUp, type ContainerSpec, type ContainerSummary, type Engine } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
-import { SERVICE_LABEL } from '../registry/index.js';
+import { SERVICE_LABEL, writableSources } from '../registry/index.js';
 import { finalName } from './replace.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-
-/** Describes the writable volumes and host paths. Anonymous volumes are left out, because they are never shared. */
-export function writableSources(mounts: readonly VolumeMount[] = []): string[] {
-  return mounts.flatMap(({ volume, hostPath, readOnly }) => {
-    if (readOnly === true) return [];
-    if (hostPath !== undefined) return [`path ${hostPath.replace(/(?<=.)\/+$/, '')}`];
-    return volume === undefined ? [] : [`volume ${volume}`];
-  });
-}
 
 const seriesOf = (container: ContainerSummary): string | undefined => /^(.+)-\d+$/.exec(finalName(container))?.[1];
 

@@ -98,11 +98,13 @@ export {
   checkNetwork,
   imageRequest,
   planContainers,
-  type FailedContainer,
   type RunContext,
   type RunPreview,
-  type RunResult,
 } from './run/run-containers.js';
+export { awaitNameHolder, type FailedContainer, type RunResult } from './run/apply-run.js';
+export { mayLackStartFiles, missingStartFilesError, type StartFile, type StartFileWriter } from './run/start-files.js';
+export { writableSources } from './run/writable-sources.js';
+export { defaultNameOf, fallbackName, findOwnName, hasFallbackName, renameReplica } from './records/fallback-names.js';
 export {
   checkRun,
   containerNames,

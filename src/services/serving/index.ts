@@ -1,6 +1,7 @@
 /** Decides whether a replica works, and takes it out of service and back. Other modules import only from here. */
 export { describeRelease, listAbandonedDrains, releaseAbandonedDrains } from './abandoned-drains.js';
 export { awaitAgent, isAgentRunning } from './await-agent.js';
+export { awaitBalanced } from './await-balanced.js';
 export { acceptsConnections, awaitReturn, awaitServing } from './await-serving.js';
 export { adviseOnBrokenBalancers, findBalancerFailures, rejectLastServer } from './balancer-guards.js';
 export { classifyReplica, isOutOfOrder, readCondition, type Condition, type ReplicaState } from './condition.js';

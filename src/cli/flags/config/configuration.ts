@@ -4,17 +4,19 @@ import { CONFIGURATION_ROOT } from '../../../services/configuration/index.js';
 import { ZkdError } from '../../../errors.js';
 import { parseNodePath } from '../znode/znode.js';
 
+export const CONFIGURATION_ROOT_VARIABLE = 'ZKD_CONFIG_ROOT';
+
 export const configurationRootFlag = {
   root: custom({
-    env: 'ZKD_CONFIG_ROOT',
+    env: CONFIGURATION_ROOT_VARIABLE,
     helpValue: 'PATH',
     default: CONFIGURATION_ROOT,
-    parse: async (input) => parseRoot(input),
+    parse: async (input) => parseConfigurationRoot(input),
     summary: 'Parent znode of the keys.',
   })(),
 };
 
-function parseRoot(input: string): string {
+export function parseConfigurationRoot(input: string): string {
   const root = parseNodePath(input);
   const [, top = ''] = root.split('/');
   const reason = RESERVED_ROOTS.get(top);

@@ -117,8 +117,10 @@ export function deliveryRulesOf(flags: DeliveryFlagValues): Omit<DeliveryRules, 
   return { after: afterDeliveryOf(flags), owner: { mode, ...owner }, timeoutMs, maxUnavailable };
 }
 
+export const afterSignal = (signal: NodeJS.Signals): AfterDelivery => ({ kind: 'signal', signal: signal.replace(/^SIG/, '') });
+
 function afterDeliveryOf({ signal, exec, restart }: DeliveryFlagValues): AfterDelivery {
-  if (signal !== undefined) return { kind: 'signal', signal: signal.replace(/^SIG/, '') };
+  if (signal !== undefined) return afterSignal(signal);
   if (exec !== undefined) return { kind: 'command', line: exec };
   return { kind: restart ? 'restart' : 'nothing' };
 }

@@ -10,7 +10,7 @@ import { parseNodePath } from '../znode/znode.js';
 
 /** The flags for replicas and their records. With `--rm`, their variables are ignored. */
 const SERVICE_FLAGS = [
-  ...['service', 'port', 'replicas', 'wait', 'restart'],
+  ...['service', 'port', 'replicas', 'wait', 'restart', 'reload-signal'],
   ...['id', 'tag', 'metadata', 'weight', 'health', 'payload', 'root'],
 ];
 

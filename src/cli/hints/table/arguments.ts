@@ -20,7 +20,7 @@ export const FLAGS_BEFORE_COMMAND: Readonly<Record<string, readonly string[]>> =
   'lock run': ['-c', '--command', '-E', '--conflict-exit-code', '-o', '--close'],
   'containers exec': ['-e', '--env', '-i', '--interactive', '-t', '--tty', '-u', '--user', '-w', '--workdir'],
 };
-/** A mistaken command would stay in the container that this one creates. */
+/** A word after a flag may be meant as its second value, and would stay in the container as a mistaken command. */
 export const rejectsStrayValues = isCommand('containers run');
 const isCommandMissing: Scope = (command) => acceptsBareCommand(command) && !command.child;
 

@@ -56,7 +56,7 @@ export async function groupByFormat(
   return groups;
 }
 
-function chooseFormat(path: string, last: DeliverySource | undefined): KeyFormat {
+export function chooseFormat(path: string, last: DeliverySource | undefined): KeyFormat {
   // Any client may have written a record.
   if (last?.kind === 'keys' && KEY_FORMATS.includes(last.format)) return last.format;
   return FORMATS_BY_EXTENSION[posix.extname(path).toLowerCase()] ?? 'dotenv';

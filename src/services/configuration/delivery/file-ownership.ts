@@ -26,7 +26,7 @@ export async function chooseNewOwnership(
   throw new ZkdError(
     'usage',
     `a file with secret keys needs --owner, because the user "${container.user}" is not in the container's /etc/passwd`,
-    { suggestions: ['--owner UID:GID'], details: { container: container.name } },
+    { suggestions: ['--owner UID:GID'], details: { reason: 'unknown-user', container: container.name } },
   );
 }
 

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import type { ContainerSummary, Engine, EngineIdentity, FileEntry } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
-import { OWNER_LABEL, SERVICE_LABEL } from '../../registry/index.js';
+import { mayLackStartFiles, missingStartFilesError, OWNER_LABEL, SERVICE_LABEL } from '../../registry/index.js';
 import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { temporaryPathOf } from './atomic-write.js';
 import { backupPathOf, isSameFile, readWithBackup } from './backup.js';
@@ -19,7 +19,7 @@ import {
 import { findOwnerOfCopy } from './file-ownership.js';
 import { inheritDeliveries, readStoredDeliveries } from './stored-deliveries.js';
 
-type ContainerRef = Pick<ContainerSummary, 'id' | 'name' | 'labels' | 'networks'>;
+type ContainerRef = Pick<ContainerSummary, 'id' | 'name' | 'state' | 'labels' | 'networks'>;
 
 interface HandOverContext {
   readonly engine: Engine;
@@ -63,6 +63,7 @@ export async function copyDeliveredFiles(
   to: ContainerRef,
 ): Promise<void> {
   const { engine, session } = context;
+  await rejectIncompleteSource(engine, from);
   const sources = await findSources(context, identity, from);
   if (sources.size === 0) return;
   const replicas = [from, ...(await findSiblings(engine, from))];
@@ -77,6 +78,13 @@ export async function copyDeliveredFiles(
     const applied = { ...record.applied, containerId: to.id };
     await writeRecord(session, { ...record, container: to.name, applied }, { isNew: true });
   }
+}
+
+/** Rejects if a killed `containers run --config` has left no replica that is known to have the files. */
+async function rejectIncompleteSource(engine: Engine, from: ContainerRef): Promise<void> {
+  if (!mayLackStartFiles(from)) return;
+  const siblings = await findSiblings(engine, from);
+  if (siblings.every(mayLackStartFiles)) throw missingStartFilesError(from.name);
 }
 
 /** Lists the paths of the files that a replacement of this container would get. */

@@ -77,7 +77,7 @@ export async function readStoredDeliveries(
 export async function storeDelivery(
   engine: Engine,
   container: ContainerRef,
-  settings: DeliverySettings,
+  settings: Omit<StoredDelivery, 'at'>,
 ): Promise<void> {
   const { service, path, root, source, owner } = settings;
   const after = settings.after.kind === 'command' ? { kind: settings.after.kind } : settings.after;

@@ -157,12 +157,13 @@ export class JobWork implements GuardedWork {
 
   async #create(lock: JobLock | undefined): Promise<void> {
     const { engine, engineOptions } = this.#context;
-    const { files } = this.#job;
+    const { files, writeStartFiles } = this.#job;
     await this.#removeAbandoned(lock);
     const id = await engine.createContainer(jobContainer(this.#job, lock));
     this.target = { kind: 'container', id, engine: engineOptions, mark: this.tree.mark };
     this.#createdAt = (await engine.findContainer(id))?.createdAt;
     if (files) await engine.writeFiles(id, files);
+    await writeStartFiles?.(id);
     const output = await engine.attachOutput(id, this.#attachment.signal);
     this.printed = this.#output.print(output, () => mayHaveExited(engine, id), this.#attachment.signal);
   }

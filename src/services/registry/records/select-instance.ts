@@ -2,13 +2,15 @@
  * Finds what the user means by the name of an instance. The first of these meanings that matches is used:
  *
  * 1. `SERVICE/ID`, for any name with a slash.
- * 2. The name or id of a container, as the records have it, or else as the engine has it.
+ * 2. The name or id of a container, as the records have it, or else as the engine has it. The default name of a
+ *    registered replica with a fallback name comes before another ensemble's container of that name.
  * 3. The id or the address of an instance.
  */
 import type { Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import { aboutCredentials, cmd } from '../../../runtime/text/suggestion.js';
 import { formatServer, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { defaultNameOf, findOwnName } from './fallback-names.js';
 import { joinContainers, MIN_ID_LENGTH, type EngineView, type Registration } from './join-containers.js';
 import { viewEngine } from './list-registrations.js';
 import { readRegistry, type Instance, type RegistryView } from './read-registry.js';
@@ -20,6 +22,12 @@ export interface SelectorContext {
   readonly view: () => Promise<EngineView | undefined>;
   /** Called with the part of the registry that was read. */
   readonly onRead?: (registry: RegistryView) => void;
+}
+
+interface ContainerSelectorContext extends Pick<SelectorContext, 'session' | 'root'> {
+  readonly engine: Engine;
+  /** The selected ensemble, whose own replica a default name means. */
+  readonly cluster?: string;
 }
 
 interface Selection {
@@ -56,10 +64,11 @@ export async function selectInstances(name: string, context: SelectorContext): P
 /** Returns the id of the container on this engine that has this name, or whose instance has it. */
 export async function selectContainer(
   name: string,
-  { engine, session, root }: Pick<SelectorContext, 'session' | 'root'> & { readonly engine: Engine },
+  { engine, session, root, cluster }: ContainerSelectorContext,
 ): Promise<string> {
   // Such a container need not be registered.
-  const named = splitFullName(name).length === 0 ? await engine.findContainer(name) : undefined;
+  const ownName = await findOwnName(name, cluster, engine);
+  const named = splitFullName(name).length === 0 ? await engine.findContainer(ownName) : undefined;
   if (named) return named.id;
   const view = await viewEngine(engine);
   const { instances } = await select(name, { session, root, view: async () => view }, NO_CONTAINER);
@@ -126,7 +135,10 @@ async function match(name: string, instances: readonly Instance[], context: Sele
   const recorded = instances.filter(({ record }) => isContainer(record.container?.name, record.containerId));
   if (recorded.length > 0) return { meaning: 'container', instances: recorded };
   const view = await context.view();
-  const container = view?.containers.find((candidate) => isContainer(candidate.name, candidate.id));
+  const isRegistered = (id: string): boolean => instances.some(({ record }) => record.containerId === id);
+  const container =
+    view?.containers.find((candidate) => defaultNameOf(candidate) === name && isRegistered(candidate.id)) ??
+    view?.containers.find((candidate) => isContainer(candidate.name, candidate.id));
   if (container) {
     const registrations = joinContainers(instances, view);
     const ofContainer = instances.filter((_, index) => registrations[index]?.container?.id === container.id);

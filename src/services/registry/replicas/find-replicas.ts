@@ -8,6 +8,7 @@ import { inspectAll } from '../../../servers/access/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { belongsElsewhere, describeOtherOwner, withNeighbours } from '../records/container-owner.js';
 import { isInstanceOf } from '../records/container-services.js';
+import { preferOwnName } from '../records/fallback-names.js';
 import type { EngineView, Registration } from '../records/join-containers.js';
 import { labelledService } from '../records/labels.js';
 import { listRegistrations } from '../records/list-registrations.js';
@@ -121,7 +122,8 @@ function orNamedContainer(
   { view, identity = {} }: LocalEngine,
 ): Replicas {
   const { service, containers, skipped, denied } = replicas;
-  const named = containers.length === 0 ? findNamedContainer(service, view) : undefined;
+  const name = preferOwnName(service, identity.cluster, view.containers);
+  const named = containers.length === 0 ? findNamedContainer(name, view) : undefined;
   const isService = skipped.length + denied.length > 0;
   if (!named || (isService && !undecided.some(({ id }) => id === named.id)))
     return { ...replicas, containers: containers.toSorted((a, b) => compare(a.name, b.name)) };

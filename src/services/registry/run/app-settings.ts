@@ -20,7 +20,7 @@ import {
   type DesiredApp,
 } from './run-plan.js';
 
-type InstanceSettings = Omit<DesiredApp, 'service' | 'name' | 'replicas' | 'container'>;
+type InstanceSettings = Omit<DesiredApp, 'service' | 'name' | 'series' | 'replicas' | 'startFiles' | 'container'>;
 export type AppSettings = InstanceSettings & Omit<ContainerSettings, 'image'>;
 
 /** The settings that a rollout can change, by the names of their flags. */

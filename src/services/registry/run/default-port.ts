@@ -3,9 +3,12 @@ import type { Engine } from '../../../engine/index.js';
 import { chooseImage, previewImage, type ImageRequest } from '../../../engine/images/index.js';
 import { ZkdError } from '../../../errors.js';
 import { formatList } from '../../../runtime/text/plural.js';
+import { preferOwnName } from '../records/fallback-names.js';
 import { SERVICE_LABEL, type ServicePort } from '../records/labels.js';
 import { readPort } from './app-settings.js';
-import { containerNames, type AppWithoutPort } from './run-plan.js';
+import { containerNames, type AppWithoutPort, type RunRequest } from './run-plan.js';
+
+type OwnedApp = AppWithoutPort & Pick<RunRequest, 'owner'>;
 
 interface PortContext {
   readonly engine: Engine;
@@ -23,7 +26,7 @@ interface DefaultPort {
  * Returns the only published port, or else the only TCP port that the image exposes. It pulls the image for that,
  * except in a dry run. Rejects with `usage` if there is no single port.
  */
-export async function findDefaultPort(app: AppWithoutPort, context: PortContext): Promise<DefaultPort> {
+export async function findDefaultPort(app: OwnedApp, context: PortContext): Promise<DefaultPort> {
   const { engine, imageRequest, isDryRun } = context;
   const { image, ports = [] } = app.container;
   const published = [...new Set(ports.map(({ containerPort }) => containerPort))];
@@ -48,9 +51,9 @@ async function listTcpPorts(imageId: string, engine: Engine): Promise<number[]> 
 }
 
 /** Returns a port for a dry run that cannot know it, such that no existing container seems to differ in it. */
-async function assumePort(app: AppWithoutPort, engine: Engine): Promise<ServicePort> {
-  const names = containerNames(app);
+async function assumePort(app: OwnedApp, engine: Engine): Promise<ServicePort> {
   const containers = await engine.listContainers({ [SERVICE_LABEL.port]: true });
+  const names = containerNames(app).map((name) => preferOwnName(name, app.owner?.cluster, containers));
   const existing = containers.find(({ name }) => names.includes(name));
   return existing ? readPort(existing.labels) : 0;
 }

@@ -4,6 +4,7 @@ import { digest } from '../../../runtime/digest.js';
 import { createUuid } from '../../../runtime/random-uuid.js';
 import { CONNECT_VARIABLE, ownerLabels } from '../records/ownership.js';
 import { variablesOf, type RunRequest } from './run-plan.js';
+import type { StartFileWriter } from './start-files.js';
 
 const JOB_LABEL = {
   /** The container's name. Another container has only inherited the labels from its image. */
@@ -21,6 +22,7 @@ export interface Job extends Pick<
   'container' | 'connectNames' | 'network' | 'connect' | 'ensemble' | 'owner' | 'hasUser' | 'files'
 > {
   readonly name: string;
+  readonly writeStartFiles?: StartFileWriter;
 }
 
 /** The lock that is held for a job. */

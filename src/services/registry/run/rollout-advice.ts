@@ -5,7 +5,7 @@ import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.j
 import { SERVICE_LABEL } from '../records/labels.js';
 import { belongsElsewhere } from '../records/container-owner.js';
 import { digestKey, hasUser, readSettings, SETTING_NAMES, type SettingName } from './app-settings.js';
-import { containerNames, type RunRequest } from './run-plan.js';
+import { baseNameOf, containerNames, type RunRequest } from './run-plan.js';
 import { findSurplus, removalAdvice, type Conflict } from './run-steps.js';
 import { describeSuccessor } from './successor.js';
 
@@ -79,16 +79,18 @@ function compareVariables(desired: Variables, present: readonly Variables[]): { 
 
 /** Returns `--name` if the service also has containers with other names, and `--replicas` if replicas are missing. */
 function selectContainers(request: RunRequest, existing: readonly ContainerSummary[]): string[] {
-  const { service, name = service, replicas } = request;
+  const { service, replicas } = request;
   const names = containerNames(request);
   const surplus = findSurplus(request, existing);
-  const serviceContainers = existing.filter(({ labels }) => labels[SERVICE_LABEL.service] === service);
+  const serviceContainers = existing.filter(
+    (container) => container.labels[SERVICE_LABEL.service] === service && !belongsElsewhere(container, request.owner ?? {}),
+  );
   const existingNames = serviceContainers.map((container) => container.name);
   const hasOthers = existingNames.some(
     (existingName) => !names.includes(existingName) && !surplus.includes(existingName),
   );
   const areReplicasMissing = surplus.length === 0 && names.some((desiredName) => !existingNames.includes(desiredName));
-  return [...(hasOthers ? ['--name', name] : []), ...(areReplicasMissing ? ['--replicas', String(replicas)] : [])];
+  return [...(hasOthers ? ['--name', baseNameOf(request)] : []), ...(areReplicasMissing ? ['--replicas', String(replicas)] : [])];
 }
 
 const pairsOf = (pairs: Variables = {}): string[] => Object.entries(pairs).map(([key, value]) => `${key}=${value}`);

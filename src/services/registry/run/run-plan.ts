@@ -8,6 +8,7 @@ import { CONNECT_VARIABLE, ownerLabels, RUN_LABEL, type Owner } from '../records
 import type { ZkdRecord } from '../records/records.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { EXPLICIT_LABEL, listExplicitNames } from './explicit-names.js';
+import { CONFIG_KEY, type StartFile } from './start-files.js';
 
 /** Container settings that concern the engine and not the registry. */
 export type ContainerSettings = Pick<
@@ -33,6 +34,10 @@ export interface DesiredApp {
   readonly replicas: number;
   /** The name of the containers. The default is the service's name and a number. */
   readonly name?: string;
+  /** Replaces the service's name in the default names, because another ensemble has those. */
+  readonly series?: string;
+  /** The files of `--config`. */
+  readonly startFiles?: readonly StartFile[];
   /** Additional variables for the connection string, besides {@link CONNECT_VARIABLE}. */
   readonly connectNames: readonly string[];
   /** Id of the instance in the registry. */
@@ -103,14 +108,15 @@ export function checkRun({ service, name, replicas, id, connectNames, tags, cont
   }
 }
 
+/** Returns the part of the containers' names before the replica number. */
+export const baseNameOf = ({ service, name, series }: Pick<DesiredApp, 'service' | 'name' | 'series'>): string =>
+  name ?? series ?? service;
+
 /** Returns the containers' names in order. */
-export function containerNames({
-  service,
-  name,
-  replicas,
-}: Pick<DesiredApp, 'service' | 'name' | 'replicas'>): string[] {
+export function containerNames(app: Pick<DesiredApp, 'service' | 'name' | 'series' | 'replicas'>): string[] {
+  const { name, replicas } = app;
   if (name !== undefined && replicas === 1) return [name];
-  return Array.from({ length: replicas }, (_, index) => `${name ?? service}-${index + 1}`);
+  return Array.from({ length: replicas }, (_, index) => `${baseNameOf(app)}-${index + 1}`);
 }
 
 /**
@@ -127,19 +133,20 @@ export function variablesOf({
 
 /** Returns the specification of the container with this name. */
 export function appContainer(request: RunRequest, name: string): ContainerSpec {
-  const { connect, connectNames, container, network } = request;
+  const { connect, connectNames, container, network, service, series } = request;
   const connection = [CONNECT_VARIABLE, ...connectNames].map((variable) => [variable, connect] as const);
   const env = variablesOf(request);
   return {
     ...container,
     name,
     network,
+    ...(series !== undefined && { networkAliases: [`${service}${name.slice(series.length)}`] }),
     env: { ...env, ...Object.fromEntries(connection) },
     labels: {
       ...container.labels,
       ...registryLabels(request),
       ...ownerLabels(request.owner ?? {}),
-      [APP_LABEL.name]: request.name ?? request.service,
+      [APP_LABEL.name]: baseNameOf(request),
       [RUN_LABEL]: JSON.stringify(settingDigests(request)),
       [EXPLICIT_LABEL]: JSON.stringify(listExplicitNames({ ...container, env })),
     },
@@ -222,6 +229,7 @@ export function settingsOf(request: RunRequest): Readonly<Record<string, unknown
     '--restart': restart,
     '--health-cmd': healthCheck,
     '--label': sortedPairs(labels),
+    [CONFIG_KEY]: sortedItems(request.startFiles),
   };
 }
 

@@ -9,7 +9,7 @@ import { describeLostNetwork } from '../records/lost-network.js';
 import { belongsElsewhere } from '../records/container-owner.js';
 import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
 import { digest } from '../../../runtime/digest.js';
-import { CONNECTION_KEY, containerNames, settingDigests, settingsOf, type RunRequest } from './run-plan.js';
+import { baseNameOf, CONNECTION_KEY, containerNames, settingDigests, settingsOf, type RunRequest } from './run-plan.js';
 
 export type RunAction = 'created' | 'started' | 'reconnected' | 'kept';
 
@@ -32,7 +32,7 @@ export interface RunPlan {
 /** Returns the names for {@link RunPlan.surplus}. */
 export function findSurplus(request: RunRequest, existing: readonly ContainerSummary[]): string[] {
   const names = containerNames(request);
-  const base = request.name ?? request.service;
+  const base = baseNameOf(request);
   return existing
     .filter((container) => RUN_LABEL in container.labels && !belongsElsewhere(container, request.owner ?? {}))
     .map(({ name }) => name)
@@ -115,8 +115,10 @@ export function nameConflictError(
   conflicts: readonly Conflict[],
   suggestions: readonly Suggestion[] = [],
   otherOwners: ReadonlyMap<string, string | undefined> = new Map(),
+  obstacle?: string,
 ): ZkdError {
   const lines = conflicts.map((conflict) => describeConflict(conflict, otherOwners.get(conflict.container)));
+  if (obstacle !== undefined) lines.push(`The new containers do not get other names, because ${obstacle}`);
   return new ZkdError('conflict', lines.join('\n'), {
     suggestions: ['--name ANOTHER', ...suggestions],
     details: { reason: 'name-taken', conflicts },

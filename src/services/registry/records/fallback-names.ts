@@ -1,0 +1,50 @@
+/**
+ * If another ensemble has the default name of a container, zkd puts the ensemble's name in front of it. The default
+ * name stays an alias on the ensemble's network, and commands accept it for the ensemble's own container.
+ */
+import { APP_LABEL } from '../../../cluster/index.js';
+import type { ContainerSpec, ContainerSummary, Engine } from '../../../engine/index.js';
+import { SERVICE_LABEL } from './labels.js';
+
+type Labelled = Pick<ContainerSummary, 'name' | 'labels'>;
+
+export const fallbackName = (cluster: string, defaultName: string): string => `${cluster}-${defaultName}`;
+
+/** Whether the name has the form `SERIES-N`, with or without the suffix of a rollout's replacement. */
+export const isInSeries = (name: string, series: string): boolean =>
+  name.startsWith(series) && /^-\d+(\.next)?$/.test(name.slice(series.length));
+
+/** Returns the name that a replica would have without the fallback, or undefined for any other container. */
+export function defaultNameOf({ name, labels }: Labelled): string | undefined {
+  const { [APP_LABEL.cluster]: cluster, [SERVICE_LABEL.service]: service } = labels;
+  if (cluster === undefined || service === undefined) return undefined;
+  if (!isInSeries(name, fallbackName(cluster, service))) return undefined;
+  return name.slice(fallbackName(cluster, '').length);
+}
+
+/** Returns the name of the ensemble's own replica with this default name, or else the name itself. */
+export function preferOwnName(name: string, cluster: string | undefined, containers: readonly Labelled[]): string {
+  const own = containers.find((other) => other.labels[APP_LABEL.cluster] === cluster && defaultNameOf(other) === name);
+  return own?.name ?? name;
+}
+
+/** Works like {@link preferOwnName}. It queries the engine only if the name can be that of a replica. */
+export async function findOwnName(name: string, cluster: string | undefined, engine: Engine): Promise<string> {
+  if (cluster === undefined || !/^[\w.-]+-\d+$/.test(name)) return name;
+  const container = await engine.findContainer(fallbackName(cluster, name));
+  return preferOwnName(name, cluster, container ? [container] : []);
+}
+
+/** Whether zkd has chosen the name. The same name from `--name` has no alias. */
+export function hasFallbackName({ name, labels = {}, networkAliases = [] }: ContainerSpec): boolean {
+  return networkAliases.some((alias) => alias === defaultNameOf({ name, labels }));
+}
+
+/** Returns the specification for another replica, with the alias that belongs to its name. */
+export function renameReplica(spec: ContainerSpec, name: string): ContainerSpec {
+  const { labels = {}, networkAliases = [] } = spec;
+  if (!hasFallbackName(spec)) return { ...spec, name };
+  const oldAlias = defaultNameOf({ name: spec.name, labels });
+  const newAlias = defaultNameOf({ name, labels }) ?? [];
+  return { ...spec, name, networkAliases: networkAliases.flatMap((alias) => (alias === oldAlias ? newAlias : alias)) };
+}

@@ -1,0 +1,224 @@
+/** Creates and starts the containers of a plan of `containers run`. */
+import type { ActionContext } from '../../../action-context.js';
+import { startOnNetwork, type ContainerDetails, type ContainerSummary, type Engine } from '../../../engine/index.js';
+import { hasReason, messageOf, ZkdError } from '../../../errors.js';
+import { retryUntil } from '../../../runtime/async/retry-until.js';
+import { describeFailedRollback, failedRollbacksOf, rollBack } from '../../../runtime/rollback.js';
+import { mayChooseNames } from './choose-names.js';
+import { appContainer, type RunRequest } from './run-plan.js';
+import { actionFor, conflictOf, nameConflictError, type RunAction, type RunPlan, type RunStep } from './run-steps.js';
+import type { StartFileWriter } from './start-files.js';
+
+export interface FailedContainer {
+  readonly name: string;
+  readonly error: string;
+}
+
+export interface RunContainer {
+  readonly id: string;
+  readonly name: string;
+  readonly action: RunAction;
+  /** The address on the requested network; null if it has none, for example because the container ended at once. */
+  readonly address: string | null;
+}
+
+export interface RunResult {
+  readonly service: string;
+  readonly containers: readonly RunContainer[];
+  readonly changed: boolean;
+}
+
+interface ApplyContext extends Pick<ActionContext, 'engine' | 'signal'> {
+  readonly writeStartFiles: StartFileWriter | undefined;
+  /** Plans and applies again, because another process has taken the first name. Undefined in the last attempt. */
+  readonly retry: (() => Promise<RunResult>) | undefined;
+}
+
+/** How long to wait for a container to appear in the engine after the engine has reported that its name is taken. */
+const LISTING_TIMEOUT_MS = 5000;
+
+type CompletedStep = Omit<RunContainer, 'address'>;
+interface FailedStep {
+  readonly name: string;
+  readonly error: unknown;
+}
+
+/**
+ * Applies the plan. A new container that cannot be started is removed again. If all containers fail, rejects with the
+ * cause. If only some fail, rejects with `partial`.
+ */
+export async function applyRun(request: RunRequest, plan: RunPlan, context: ApplyContext): Promise<RunResult> {
+  const { engine, signal, retry } = context;
+  const [first] = plan.steps;
+  const isNew = plan.steps.every(({ action }) => action === 'created');
+  if (!first || !retry || !isNew || !mayChooseNames(request)) return runSteps(request, plan, undefined, context);
+  // The first name decides which of two ensembles gets the default names. Otherwise each could get some of them.
+  signal.throwIfAborted();
+  let firstId: string;
+  try {
+    firstId = await engine.createContainer(appContainer(request, first.name));
+  } catch (error) {
+    if (!hasReason(error, 'name-taken'))
+      throw incompleteRunError(request, [], plan.steps.map(({ name }) => ({ name, error })));
+    await awaitNameHolder(first.name, context);
+    return retry();
+  }
+  return runSteps(request, plan, firstId, context);
+}
+
+/** `firstId` is the id of the first container, if that has just been created. */
+async function runSteps(
+  request: RunRequest,
+  plan: RunPlan,
+  firstId: string | undefined,
+  context: ApplyContext,
+): Promise<RunResult> {
+  const { engine, signal } = context;
+  const outcomes = await Promise.all(
+    plan.steps.map((step, index) => {
+      const isCreated = index === 0 && firstId !== undefined;
+      const work = isCreated ? startNew(firstId, step.name, request, context) : runStep(step, request, context);
+      return work.catch((error: unknown): FailedStep => ({ name: step.name, error }));
+    }),
+  );
+  signal.throwIfAborted();
+  const done = outcomes.filter((outcome): outcome is CompletedStep => 'id' in outcome);
+  const failed = outcomes.filter((outcome): outcome is FailedStep => 'error' in outcome);
+  if (failed.length > 0) throw incompleteRunError(request, done, failed);
+  return {
+    service: request.service,
+    containers: await withAddresses(engine, done, request.network),
+    changed: done.some(({ action }) => action !== 'kept'),
+  };
+}
+
+/** Returns the container whose name is taken. The engine reserves the name before it lists it (seen with 20.10). */
+export function awaitNameHolder(
+  name: string,
+  { engine, signal }: Pick<ActionContext, 'engine' | 'signal'>,
+): Promise<ContainerDetails | undefined> {
+  return retryUntil(() => engine.findContainer(name), { timeoutMs: LISTING_TIMEOUT_MS, intervalMs: 50, signal });
+}
+
+async function runStep(
+  { name, id, action }: RunStep,
+  request: RunRequest,
+  context: ApplyContext,
+): Promise<CompletedStep> {
+  const { engine, signal } = context;
+  signal.throwIfAborted();
+  if (id === undefined) return create(name, request, context);
+  if (request.files) await engine.writeFiles(id, request.files);
+  if (action === 'started') {
+    await context.writeStartFiles?.(id);
+    await startOnNetwork(engine, id, request.network);
+  }
+  if (action === 'reconnected') await engine.connectNetwork(request.network, id);
+  return { id, name, action };
+}
+
+async function create(name: string, request: RunRequest, context: ApplyContext): Promise<CompletedStep> {
+  let id: string;
+  try {
+    id = await context.engine.createContainer(appContainer(request, name));
+  } catch (error) {
+    if (!hasReason(error, 'name-taken')) throw error;
+    return adoptContainer(name, request, error, context);
+  }
+  return startNew(id, name, request, context);
+}
+
+async function startNew(
+  id: string,
+  name: string,
+  request: RunRequest,
+  { engine, writeStartFiles }: ApplyContext,
+): Promise<CompletedStep> {
+  try {
+    if (request.files) await engine.writeFiles(id, request.files);
+    await writeStartFiles?.(id);
+    await engine.startContainer(id);
+  } catch (error) {
+    throw await rollBack(error, [
+      {
+        description: `remove container ${name}`,
+        run: () => engine.removeContainer(id, { force: true, anonymousVolumes: true }),
+      },
+    ]);
+  }
+  return { id, name, action: 'created' };
+}
+
+/**
+ * Uses a container with this name that another process has just created, if its settings match. That happens if two zkd
+ * processes run the same command.
+ */
+async function adoptContainer(
+  name: string,
+  request: RunRequest,
+  error: unknown,
+  context: ApplyContext,
+): Promise<CompletedStep> {
+  const { engine, writeStartFiles } = context;
+  const other = await awaitNameHolder(name, context);
+  if (!other) throw error;
+  const conflicts = conflictOf(request, other);
+  if (conflicts.length > 0) throw nameConflictError(conflicts);
+  if (request.files) await engine.writeFiles(other.id, request.files);
+  if (actionFor(other) === 'started') {
+    await writeStartFiles?.(other.id);
+    await engine.startContainer(other.id);
+  }
+  return { id: other.id, name, action: actionFor(other) };
+}
+
+function incompleteRunError(
+  { service, replicas }: RunRequest,
+  done: readonly CompletedStep[],
+  failed: readonly FailedStep[],
+): ZkdError {
+  const [first] = failed;
+  const cause =
+    first?.error instanceof ZkdError
+      ? first.error
+      : new ZkdError('failure', messageOf(first?.error), { cause: first?.error });
+  const { suggestions } = cause;
+  const errors = failed.map(({ name, error }): FailedContainer => ({ name, error: messageOf(error) }));
+  const failedRollbacks = failed.flatMap(({ error }) => failedRollbacksOf(error));
+  const left = failed.flatMap(({ name, error }) =>
+    failedRollbacksOf(error).map((rollback) => `container ${name} (${rollback.error})`),
+  );
+  const details = {
+    ...cause.details,
+    service,
+    containers: done,
+    failed: errors,
+    ...(left.length > 0 && { left, failedRollbacks }),
+  };
+  if (done.length === 0) {
+    const others = failed.slice(1).flatMap(({ error }) => failedRollbacksOf(error));
+    const message = [cause.message, ...others.map(describeFailedRollback)].join('\n');
+    return cause.with({ message, details });
+  }
+  const lines = errors.map(({ name, error }) => `  ${name}: ${error}`);
+  const names = done.map(({ name }) => name).join(', ');
+  return new ZkdError(
+    'partial',
+    [`Only some of the ${replicas} containers of service "${service}" are running: ${names}`, ...lines].join('\n'),
+    {
+      cause: first?.error,
+      suggestions,
+      details,
+    },
+  );
+}
+
+async function withAddresses(engine: Engine, done: readonly CompletedStep[], network: string): Promise<RunContainer[]> {
+  const containers = await engine.listContainers({});
+  const addressOf = (container: ContainerSummary | undefined): string | null =>
+    container?.networks.find(({ name }) => name === network)?.address || null;
+  return done.map((completed) => ({
+    ...completed,
+    address: addressOf(containers.find(({ id }) => id === completed.id)),
+  }));
+}
