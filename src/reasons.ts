@@ -104,7 +104,7 @@ type DataReason =
   | 'no-key';
 type TreeReason = 'no-quota' | 'nested-quota' | 'invalid-quota' | 'invalid-folder';
 type RegistryReason = 'not-registered';
-type DeliveryReason = 'failed-with-file' | 'gone' | 'no-agent' | 'unfinished-rollout' | 'unwell';
+type DeliveryReason = 'failed-with-file' | 'gone' | 'no-agent' | 'unfinished-rollout' | 'unknown-user' | 'unwell';
 /** A command has stopped, because it may no longer hold the lease for its changes. */
 type LeaseReason = 'lease-lost';
 type ModuleReason =

@@ -174,3 +174,4 @@ export {
   removeLeftBehind,
 } from './actions/lifecycle/run-dependents.js';
 export { APP_LABEL, hasOwnLabel, selectWithOwnLabel, suggestServiceRemovals } from './observe/app-containers.js';
+export { createPortCheck } from './placement/port-choice.js';

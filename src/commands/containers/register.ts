@@ -94,7 +94,9 @@ export default class ContainersRegister extends SessionCommand<RegisterResult> {
     };
     if (payload === 'spring') this.output.printWarning(springPayloadWarning(service));
     return this.sessions.run(async (session, signal) => {
-      const containerId = await selectContainer(await this.findOwnName(args.instance), { engine, session, root });
+      const target = await this.targets.first();
+      const cluster = target.kind === 'ensemble' ? target.cluster : undefined;
+      const containerId = await selectContainer(args.instance, { engine, session, root, cluster });
       const plan = await planRegistration(session, engine, containerId, request);
       const registered = { ...(await this.execute(plan)), dryRun: this.isDryRun };
       this.output.summarize(`${registered.path}: ${formatServer({ host: registered.address, port: registered.port })}`);

@@ -5,6 +5,7 @@ import {
   findRegistryBalancers,
   planSyncAll,
   reconcileBalancers,
+  selectBalancers,
   type ReconcileLog,
   type SyncOutcome,
   type SyncedBalancer,
@@ -114,8 +115,7 @@ export default class LbSync extends RegistryCommand<SyncResult> {
         open,
         registry,
         windowMs: first.session.timeoutMs,
-        isSelected: ({ name, creation }) =>
-          names.length === 0 || names.includes(name) || names.includes(creation.service),
+        isSelected: (balancer) => names.length === 0 || selectBalancers([balancer], names).length > 0,
         signal,
         log: this.#createLog(),
       }),

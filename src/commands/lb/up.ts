@@ -60,8 +60,8 @@ Run the command again to change a setting; those that you omit keep their values
       command: '<%= config.bin %> lb up web --publish 127.0.0.1:8080',
     },
     {
-      description: 'Use only servers that pass an HTTP health check',
-      command: '<%= config.bin %> lb up web --publish 8080 --check-path /health',
+      description: 'Check the servers by HTTP, choose a free port, and print its address',
+      command: "<%= config.bin %> lb up web --publish auto --check-path /health --format '{{.publish}}'",
     },
     {
       description: 'Serve HTTPS, or install a renewed certificate',
@@ -80,7 +80,7 @@ Run the command again to change a setting; those that you omit keep their values
       env: 'ZKD_LB_PUBLISH',
       helpValue: '[ADDRESS:]PORT',
       parse: async (input) => parsePublication(input),
-      summary: 'Host port to listen on, on 127.0.0.1 unless you add an address. [default when created: none]',
+      summary: 'Host port, or auto for a free one, on 127.0.0.1 unless you add an address. [default when created: none]',
     })(),
     ...balancerFlags,
     network: custom({
@@ -95,7 +95,7 @@ Run the command again to change a setting; those that you omit keep their values
         env: 'ZKD_LB_NAME',
         helpValue: 'NAME',
         parse: async (input) => parseContainerName(input),
-        summary: 'Name of the container. [default: zkd-lb-SERVICE]',
+        summary: 'Name of the container. [default: zkd-lb-SERVICE, or ENSEMBLE-zkd-lb-SERVICE if another ensemble has that]',
       })(),
       image: string({
         env: 'ZKD_LB_IMAGE',

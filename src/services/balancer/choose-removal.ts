@@ -6,9 +6,10 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { findStoppedContainers } from '../../servers/access/index.js';
 import { locateServers, ownershipOf, type RegistryIdentity, type SelectedRegistry } from '../registry/index.js';
 import { readClaim } from './claim.js';
+import { defaultNameOf } from './model/names.js';
 import { describeRegistry, identityOf } from './model/settings.js';
 import { findBalancers, type Balancer } from './observe.js';
-import { balancerNotFoundError, selectBalancers } from './remove.js';
+import { balancerNotFoundError } from './remove.js';
 
 export interface RemovalScope extends SelectedRegistry {
   /** Whether the scope is from variables, which only spare the balancers of other ZooKeepers that exist. */
@@ -29,8 +30,8 @@ interface NoBalancer {
 }
 
 /**
- * Finds a balancer by container name, or else by service within the scope. Rejects with `usage` if the service has
- * several.
+ * Finds a balancer by container name, or else by service within the scope. A default name means the ensemble's own
+ * balancer first. Rejects with `usage` if the service has several.
  */
 export async function chooseBalancer(
   engine: Engine,
@@ -38,9 +39,11 @@ export async function chooseBalancer(
   scope: RemovalScope,
 ): Promise<{ readonly balancer: Balancer } | NoBalancer> {
   const balancers = await findBalancers(engine);
-  const named = balancers.find(({ name }) => name === nameOrService);
+  const isOwnFallback = ({ name, creation }: Balancer): boolean =>
+    creation.registry.cluster === scope.cluster && defaultNameOf(name, creation) === nameOrService;
+  const named = balancers.find(isOwnFallback) ?? balancers.find(({ name }) => name === nameOrService);
   if (named) return { balancer: named };
-  const ofService = selectBalancers(balancers, [nameOrService]);
+  const ofService = balancers.filter(({ creation }) => creation.service === nameOrService);
   if (ofService.length === 0) return { error: await balancerNotFoundError(engine, nameOrService) };
   const [first, ...others] = await selectInScope(engine, ofService, scope);
   if (!first) return describeSpared(nameOrService, ofService, scope);

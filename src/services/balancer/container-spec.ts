@@ -9,8 +9,9 @@ import { MIB } from '../../runtime/bytes.js';
 /** A command prefix that corrects the server addresses in the configuration, and then runs the rest of the command. */
 const START_WRAPPER = ['sh', '-c', 'perl -e "$0" start; exec "$@"', SCRIPT];
 
-export function balancerContainer(name: string, settings: CreationSettings, imageId: string): ContainerSpec {
+export function balancerContainer(name: string, settings: CreationSettings, imageId: string, alias?: string): ContainerSpec {
   const { publish } = settings;
+  const networkAliases = alias === undefined ? [name] : [name, alias];
   return {
     name,
     hostname: name.slice(0, 63),
@@ -22,7 +23,7 @@ export function balancerContainer(name: string, settings: CreationSettings, imag
     labels: balancerLabels(settings),
     network: settings.network,
     // The engine's default network does not support aliases.
-    ...(settings.network !== 'bridge' && { networkAliases: [name] }),
+    ...(settings.network !== 'bridge' && { networkAliases }),
     ...(publish && { ports: [{ containerPort: PORT, hostAddress: publish.address, hostPort: publish.port }] }),
     restart: 'unless-stopped',
     // Old workers keep running after a reload until their connections close, and each has one thread per CPU.

@@ -14,6 +14,7 @@ import { rollBack } from '../../runtime/rollback.js';
 import { unknownLabels } from '../../runtime/stored-format.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { waitForHaproxy } from './wait-for-haproxy.js';
+import { otherHostError } from './choose-port.js';
 import { balancerContainer, balancerFiles, type BalancerFiles } from './container-spec.js';
 import { DEFAULT_IMAGE, IMAGE_VERSION_LABEL, LABEL, successorName } from './model/names.js';
 import { findSuccessor, readCertificate, readFiles, type Balancer } from './observe.js';
@@ -26,6 +27,8 @@ const STOP_TIMEOUT_MS = 5000;
 
 export interface DesiredBalancer extends BalancerFiles {
   readonly name: string;
+  /** The default name, by which clients also reach a balancer that has a fallback name. */
+  readonly alias?: string;
   readonly creation: CreationSettings;
   /** The labels of a temporary ensemble or of a newer zkd. A replacement copies them from the old container. */
   readonly retainedLabels?: Labels;
@@ -46,12 +49,12 @@ export async function createBalancer(
 
 async function createFromImage(
   imageId: string,
-  { name, creation, retainedLabels, ...files }: DesiredBalancer,
+  { name, alias, creation, retainedLabels, ...files }: DesiredBalancer,
   request: UpRequest,
   { engine, signal }: UpContext,
 ): Promise<string> {
   signal.throwIfAborted();
-  const spec = balancerContainer(name, creation, imageId);
+  const spec = balancerContainer(name, creation, imageId, alias);
   const id = await engine.createContainer({ ...spec, labels: { ...retainedLabels, ...spec.labels } });
   try {
     await engine.writeFiles(id, balancerFiles(files));
@@ -152,12 +155,8 @@ async function explainPortFailure(call: Promise<void>, { publish }: CreationSett
   try {
     await call;
   } catch (error) {
-    if (publish && /cannot assign requested address/i.test(messageOf(error))) {
-      throw new ZkdError('usage', `${publish.address} is not an address of the engine's host`, {
-        cause: error,
-        suggestions: [cmd`--publish ${publish.port}`],
-      });
-    }
+    if (publish && /cannot assign requested address/i.test(messageOf(error)))
+      throw otherHostError(publish.address, publish.port, error);
     if (!hasReason(error, 'port-taken') || !publish) throw error;
     throw new ZkdError('conflict', `Port ${formatPublication(publish)} is already in use`, {
       cause: error,
@@ -191,7 +190,7 @@ export async function replaceBalancer(
     desired.certificate ?? (currentCertificate ? await readCertificate(engine, old, currentCertificate) : undefined);
   const successor = { ...desired, name: successorName(desired.name), retainedLabels, certificate };
   if (isPortShared && wasUp) {
-    const trial = { ...successor, creation: { ...desired.creation, publish: null } };
+    const trial = { ...successor, alias: undefined, creation: { ...desired.creation, publish: null } };
     const trialId = await createFromImage(imageId, trial, request, context);
     await engine.removeContainer(trialId, { force: true, anonymousVolumes: true });
     await engine.stopContainer(old.container.id, { timeoutMs: STOP_TIMEOUT_MS });

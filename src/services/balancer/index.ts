@@ -6,7 +6,7 @@ export { parseCustomLines } from './model/custom-lines.js';
 export { reconcileBalancers, type ReconcileLog } from './reconcile.js';
 export { DEFAULT_IMAGE, parseContainerName } from './model/names.js';
 export { findBalancers, type Balancer } from './observe.js';
-export { planRemoval } from './remove.js';
+export { planRemoval, selectBalancers } from './remove.js';
 export {
   MAX_SLOTS,
   MODES,

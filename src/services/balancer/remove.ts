@@ -3,6 +3,7 @@ import { isUp, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { defaultNameOf } from './model/names.js';
 import { findSuccessor, newerBalancerError, type Balancer } from './observe.js';
 
 /** Returns the error that explains why no balancer of this name was found. */
@@ -13,9 +14,13 @@ export async function balancerNotFoundError(engine: Engine, name: string): Promi
   return newer ?? new ZkdError('not-found', message, { suggestions: [cmd`zkd lb ls`], details: { balancer: name } });
 }
 
-/** Selects balancers by container name or service. */
-export const selectBalancers = (balancers: readonly Balancer[], names: readonly string[]): Balancer[] =>
-  balancers.filter(({ name, creation }) => names.includes(name) || names.includes(creation.service));
+/** Selects balancers by container name, default name or service. */
+export function selectBalancers(balancers: readonly Balancer[], names: readonly string[]): Balancer[] {
+  return balancers.filter(({ name, creation }) => {
+    const ownNames = [name, defaultNameOf(name, creation), creation.service];
+    return names.some((candidate) => ownNames.includes(candidate));
+  });
+}
 
 /**
  * Plans the removal of a balancer's container. A running balancer is removed only with `force`, which closes its

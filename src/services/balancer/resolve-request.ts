@@ -8,7 +8,9 @@ import type { FollowedRegistry } from './model/settings.js';
 import type { UpRequest } from './up-request.js';
 
 /** The balancer as the user has described it. Settings that are undefined keep their current value. */
-export interface UpOptions extends Pick<UpRequest, 'service' | 'name' | 'rivals' | 'pull' | 'timeoutMs'> {
+export interface UpOptions extends Pick<UpRequest, 'service' | 'rivals' | 'pull' | 'timeoutMs'> {
+  /** The name of the container. By default, zkd chooses it. */
+  readonly name?: string;
   readonly registry: Omit<FollowedRegistry, 'id'>;
   /** The explicit settings. The network may be the short name from a compose file. */
   readonly settings: Omit<UpRequest['explicit'], 'certificate'>;
@@ -16,10 +18,8 @@ export interface UpOptions extends Pick<UpRequest, 'service' | 'name' | 'rivals'
   readonly certificate: Certificate | null | undefined;
 }
 
-/** A request without the id of the registry, which may not exist until the plan is applied. */
-export interface ResolvedRequest extends Omit<UpRequest, 'registry'> {
-  readonly registry: UpOptions['registry'];
-}
+/** A request without the registry's id and the chosen name, which may both change until the plan is applied. */
+export interface ResolvedRequest extends Omit<UpRequest, 'registry' | 'name'>, Pick<UpOptions, 'registry' | 'name'> {}
 
 /**
  * Resolves the networks of a request. Rejects with `usage` if a short network name matches several compose projects.

@@ -2,7 +2,7 @@
 import { hasLostNetwork } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { DEFAULT_IMAGE } from './model/names.js';
-import { DEFAULTS, type CreationSettings, type LiveSettings } from './model/settings.js';
+import { DEFAULTS, type CreationSettings, type LiveSettings, type Publication } from './model/settings.js';
 import type { Balancer } from './observe.js';
 import type { SyncOutcome } from './sync.js';
 import type { UpRequest } from './up-request.js';
@@ -13,6 +13,7 @@ export const pickLiveSettings = (explicit: UpRequest['explicit']): Partial<LiveS
 export function resolveCreationSettings(
   { service, registry, explicit, network }: UpRequest,
   existing: Balancer | undefined,
+  publish: Publication | undefined,
 ): CreationSettings {
   const old = existing?.creation;
   const desiredNetwork = explicit.network ?? old?.network ?? network;
@@ -25,7 +26,7 @@ export function resolveCreationSettings(
     ...old,
     service,
     registry: old?.registry ?? registry,
-    publish: explicit.publish ?? old?.publish ?? null,
+    publish: publish ?? old?.publish ?? null,
     network: desiredNetwork,
     image: explicit.image ?? old?.image ?? DEFAULT_IMAGE,
   };

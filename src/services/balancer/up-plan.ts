@@ -13,13 +13,16 @@ import {
 import type { ChangePlan } from '../../runtime/change.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { withChosenName } from './choose-name.js';
+import { choosePublication } from './choose-port.js';
 import { imageRequest } from './containers.js';
 import { findNetworksToJoin } from './describe.js';
 import { parseServers } from './haproxy/configuration.js';
-import { containerNameOf, leasePath, successorName } from './model/names.js';
+import { defaultNameOf, leasePath, successorName } from './model/names.js';
 import { DEFAULTS } from './model/settings.js';
 import { findSuccessor, readFiles, readSettings, type Balancer } from './observe.js';
-import { resolveRequest, type UpOptions } from './resolve-request.js';
+import { rejectWorkers } from './reject-workers.js';
+import { resolveRequest, type ResolvedRequest, type UpOptions } from './resolve-request.js';
 import { serverKey } from './servers/servers.js';
 import { readInstances } from './sync-all.js';
 import { previewSync } from './sync.js';
@@ -47,15 +50,15 @@ interface UpOutcome extends UpResult {
 
 /**
  * Plans `lb up`. Rejects with `conflict` if the container name is taken, with `usage` if the network is unknown, with
- * `denied` if the instances cannot be read, and with `engine-unavailable` if the image is missing and may not be
- * pulled.
+ * `denied` if the instances cannot be read, with `refused` if they are workers, and with `engine-unavailable` if the
+ * image is missing and may not be pulled.
  */
 export async function planBalancer(
   options: UpOptions,
   { session, onWait, ...actionContext }: PlanContext,
 ): Promise<ChangePlan<UpOutcome | UpPreview>> {
   const { engine, signal } = actionContext;
-  const { service, registry } = options;
+  const { service, registry, timeoutMs } = options;
   const contextFor = (clients: Clients): UpContext => ({
     ...actionContext,
     engine: clients.engine,
@@ -63,51 +66,66 @@ export async function planBalancer(
   });
   const context = contextFor({ engine, session });
   const resolved = await resolveRequest(options, engine, session);
-  const name = options.name ?? containerNameOf(service);
-  const withRegistryId = (id: string): UpRequest => ({ ...resolved, registry: { ...registry, id } });
+  await unlessAborted(rejectWorkers(resolved, { engine, session }), signal);
+  const preview = await withChosenName(resolved, context, (name) => checkRequest({ ...resolved, name }, session, context));
+  return {
+    preview,
+    async apply() {
+      const registryId = await unlessAborted(identifyRegistry(session), signal);
+      const { id: engineId } = await engine.identify();
+      // Two concurrent calls would undo each other's changes. The lease ends with the session.
+      const leaseName = options.name && (defaultNameOf(options.name, options) ?? options.name);
+      const lease = await acquireLease(session, leasePath(engineId, service, leaseName), signal, onWait, {
+        outageTimeoutMs: timeoutMs,
+      });
+      const onDelay = (warning: string): void => context.observer.warn(warning);
+      const leased = contextFor(
+        bindToLease({ engine, session }, lease, { timeoutMs, signal, onDelay }),
+      );
+      const result = await withChosenName(resolved, context, (name) =>
+        runUnderLease(
+          leased.engine,
+          () => bringUpBalancer({ ...resolved, name, registry: { ...registry, id: registryId } }, leased),
+          () => describeLeftContainers(engine, name),
+        ),
+      );
+      return { ...result, networksToJoin: await findNetworksToJoin(engine, result.balancer) };
+    },
+  };
+}
+
+/** Rejects if the request cannot be applied. Otherwise it returns a function that predicts the changes. */
+async function checkRequest(
+  resolved: ResolvedRequest & Pick<UpRequest, 'name'>,
+  session: ZooKeeperSession,
+  context: UpContext,
+): Promise<() => Promise<UpPreview>> {
+  const { engine, signal } = context;
+  const { name, service, registry } = resolved;
   // Another `lb up` may be running. That command creates the registry id first and renames the container last. Reading
   // the containers first and the registry id last therefore gives a consistent result.
   const successor = await findSuccessor(engine, name, service);
   const named = await engine.findContainer(name);
-  const request = withRegistryId((await unlessAborted(findRegistryId(session), signal)) ?? '');
+  const id = (await unlessAborted(findRegistryId(session), signal)) ?? '';
+  const request = { ...resolved, registry: { ...registry, id } };
   const container = named ?? successor?.container;
   const { existing, leftBehind } = await identifyNameHolder(engine, container, request);
-  const creation = resolveCreationSettings(request, existing);
+  const creation = resolveCreationSettings(request, existing, await choosePublication(request, existing, engine));
   const step = chooseContainerStep(name, existing, creation);
   const needsImage = step.action === 'create' || step.action === 'replace';
   const [image] = await Promise.all([
     needsImage ? previewImage(engine, creation.image, imageRequest(creation.image, request, context)) : undefined,
     context.instances(),
   ]);
-  return {
-    async preview() {
-      const plan: string[] = [];
-      if (successor) plan.push(named ? `remove container ${successor.name}` : `rename ${successor.name} to ${name}`);
-      plan.push(...(image?.steps ?? []));
-      if (leftBehind) plan.push(describeLeftBehind(leftBehind));
-      if (step.action !== 'keep') plan.push(step.text);
-      if (existing && keepsRunning(step)) plan.push(...(await previewUpdate(existing, request, context)));
-      else plan.push(...(await previewStart(existing, creation.network, request, context)));
-      return { name, service, changed: plan.length > 0, plan };
-    },
-    async apply() {
-      const registryId = await unlessAborted(identifyRegistry(session), signal);
-      const { id: engineId } = await engine.identify();
-      // Two concurrent calls would undo each other's changes. The lease ends with the session.
-      const lease = await acquireLease(session, leasePath(engineId, service, name), signal, onWait, {
-        outageTimeoutMs: request.timeoutMs,
-      });
-      const onDelay = (warning: string): void => context.observer.warn(warning);
-      const leased = contextFor(
-        bindToLease({ engine, session }, lease, { timeoutMs: request.timeoutMs, signal, onDelay }),
-      );
-      const result = await runUnderLease(
-        leased.engine,
-        () => bringUpBalancer(withRegistryId(registryId), leased),
-        () => describeLeftContainers(engine, name),
-      );
-      return { ...result, networksToJoin: await findNetworksToJoin(engine, result.balancer) };
-    },
+  return async () => {
+    const plan: string[] = [];
+    if (successor) plan.push(named ? `remove container ${successor.name}` : `rename ${successor.name} to ${name}`);
+    plan.push(...(image?.steps ?? []));
+    if (leftBehind) plan.push(describeLeftBehind(leftBehind));
+    if (step.action !== 'keep') plan.push(step.text);
+    if (existing && keepsRunning(step)) plan.push(...(await previewUpdate(existing, request, context)));
+    else plan.push(...(await previewStart(existing, creation.network, request, context)));
+    return { name, service, changed: plan.length > 0, plan };
   };
 }
 

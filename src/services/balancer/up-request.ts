@@ -3,14 +3,14 @@ import type { Labels } from '../../engine/index.js';
 import type { AddressedRegistration, RivalAccess } from '../registry/index.js';
 import type { Certificate } from './model/certificate.js';
 import type { BalancerSummary } from './describe.js';
-import type { FollowedRegistry, LiveSettings, Publication } from './model/settings.js';
+import type { DesiredPublication, FollowedRegistry, LiveSettings } from './model/settings.js';
 import type { SyncOutcome } from './sync.js';
 import type { ActionContext } from '../../action-context.js';
 
 export interface UpRequest {
   readonly service: string;
-  /** Name of the container; derived from the service's name if absent. */
-  readonly name?: string;
+  /** Name of the container. */
+  readonly name: string;
   readonly registry: FollowedRegistry;
   readonly rivals?: RivalAccess;
   /** The labels that mark a balancer of a temporary ensemble. */
@@ -19,7 +19,7 @@ export interface UpRequest {
    * The settings that the user has passed. The others keep their current value, or get the default in a new balancer.
    */
   readonly explicit: Partial<LiveSettings> & {
-    readonly publish?: Publication;
+    readonly publish?: DesiredPublication;
     readonly network?: string;
     readonly image?: string;
   };

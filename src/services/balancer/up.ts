@@ -16,8 +16,9 @@ import {
   finishInterruptedReplacement,
   type DesiredBalancer,
 } from './containers.js';
+import { choosePublication } from './choose-port.js';
 import { describeBalancer } from './describe.js';
-import { containerNameOf } from './model/names.js';
+import { defaultNameOf } from './model/names.js';
 import { decideHold, formatMemory, parseMemory } from './servers/hold.js';
 import { latestAddresses, parseHosts } from './servers/hosts.js';
 import { asBalancer, readFiles, readSettings, type Balancer } from './observe.js';
@@ -39,23 +40,40 @@ import { requireMatchingBalancer } from './followers.js';
 import type { UpContext, UpRequest, UpResult } from './up-request.js';
 import { step } from '../../runtime/step-observer.js';
 
+/** How many ports of `--publish auto` the engine may reject before zkd gives up. */
+const MAX_REFUSED_PORTS = 5;
+
 /**
  * Creates or updates a balancer. Safe to repeat, even after it was killed at any point. Rejects with `conflict` if the
  * container name or port is taken, or the balancer belongs to another service. In that case it removes whatever it has
  * created.
  */
 export async function bringUpBalancer(request: UpRequest, context: UpContext): Promise<UpResult> {
+  const refusedPorts: number[] = [];
+  for (;;) {
+    try {
+      return await attemptUp(request, refusedPorts, context);
+    } catch (error) {
+      const mayRetry = request.explicit.publish?.port === 'auto' && refusedPorts.length < MAX_REFUSED_PORTS;
+      if (!mayRetry || !(error instanceof ZkdError) || !hasReason(error, 'port-taken')) throw error;
+      refusedPorts.push(Number(error.details['port']));
+    }
+  }
+}
+
+async function attemptUp(request: UpRequest, refusedPorts: readonly number[], context: UpContext): Promise<UpResult> {
   const { engine, signal } = context;
-  const name = request.name ?? containerNameOf(request.service);
+  const { name } = request;
   await finishInterruptedReplacement(engine, name, request.service);
   const { existing, leftBehind } = await identifyNameHolder(engine, await engine.findContainer(name), request);
   const before = existing ? await readSettings(engine, existing) : DEFAULTS;
   const settings = { ...before, ...pickLiveSettings(request.explicit) };
-  const creation = resolveCreationSettings(request, existing);
+  const publish = await choosePublication(request, existing, engine, refusedPorts);
+  const creation = resolveCreationSettings(request, existing, publish);
   const { network } = creation;
   const files = await buildInitialFiles({ ...request, network, settings, existing }, context);
   const { certificate } = request;
-  const desired = { name, creation, ...files, certificate, leftBehind };
+  const desired = { name, alias: defaultNameOf(name, creation), creation, ...files, certificate, leftBehind };
   const containerStep = chooseContainerStep(name, existing, creation);
   const id = await ensureContainer(containerStep, desired, request, context);
   signal.throwIfAborted();
@@ -159,7 +177,10 @@ async function ensureContainer(
     await waitForHaproxy(engine, desired.name, id, { timeoutMs: request.timeoutMs, signal });
     return id;
   }
-  return step(context, containerStep.text, () => changeContainer(containerStep, desired, request, context));
+  // A creation that loses its name or its port to another job is repeated, and the command reports any other failure.
+  const isOptional = containerStep.action === 'create';
+  const change = (): Promise<string> => changeContainer(containerStep, desired, request, context);
+  return step(context, containerStep.text, change, { isOptional });
 }
 
 async function changeContainer(

@@ -128,7 +128,7 @@ describe('a dry run of containers run without --port', () => {
 
 describe('the command of containers run', () => {
   it('needs no "--"', async () => {
-    expect(await run('-d nginx:1.28 --replicas 1 sh -c date')).toMatchObject({ exitCode: 0 });
+    expect(await run('-d --replicas 1 nginx:1.28 sh -c date')).toMatchObject({ exitCode: 0 });
     expect(world.engine.container('nginx-1').spec.command).toEqual(['sh', '-c', 'date']);
   });
 

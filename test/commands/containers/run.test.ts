@@ -530,7 +530,7 @@ describe('a repeated containers run', () => {
   it('names the other ensemble that owns a running container, and suggests a removal that needs a confirmation', async () => {
     await run(['web:1']);
     await world.up({ name: 'other', explicitSettings: { size: 1, clientPort: 13_181 } });
-    const { exitCode, stderr } = await run(['--cluster', 'other', 'web:1']);
+    const { exitCode, stderr } = await run(['--cluster', 'other', '--name', 'web-1', 'web:1']);
     expect(exitCode).toBe(4);
     expect(stderr).toContain('Container "web-1" belongs to ensemble "zk", and was created with different settings: ');
     const [, words = ''] = /To remove the service: zkd containers rm (.*)/.exec(stderr) ?? [];

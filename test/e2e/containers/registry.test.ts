@@ -235,6 +235,19 @@ describe('containers ls', () => {
     expect(await list('api')).toEqual([]);
   });
 
+  it("lets Curator read a worker's record, which resolve refuses", async () => {
+    const [service, image] = [`${cluster.name}-worker`, await httpServerImage()];
+    const target = ['--cluster', cluster.name];
+    await succeed(['containers', 'run', '--service', service, '--port', 'none', '--id', 'w1', ...target, image]);
+    await succeed(['containers', 'agent', '--explicit', '--once', '--filter', `name=${service}`, ...target]);
+    onTestFinished(async () => {
+      await succeed(['znode', 'rm', `/docker/${service}`, '--recursive', '--force', ...target]);
+    });
+    for (const payload of ['Object', 'Void', 'Map'] as const)
+      expect(await java.list(payload, service)).toEqual(['w1 null null']);
+    expect(await zkd(['containers', 'resolve', service, ...target])).toMatchObject({ exitCode: 12 });
+  });
+
   it('lists the records of registrator and nerve, and invalid ones', async () => {
     const app = await startApp('others');
     const node = `${app.address}:9000`;

@@ -1,6 +1,6 @@
 /** Generates the table against which the templates of `--format` are checked. */
 import type { CommandSummary } from '../../../src/cli/hints/table/scope.js';
-import { printsRows, takesTemplate } from '../../../src/cli/output/template/commands.js';
+import { LIST_OF_CHANGE, printsRows, takesTemplate } from '../../../src/cli/output/template/commands.js';
 import type { Dot, Fields, FieldType } from '../../../src/cli/output/template/fields.js';
 import { bare, partsOf, typeOf, type Shapes, type Type } from './json-shapes.js';
 
@@ -43,7 +43,7 @@ function describeDot(command: CommandSummary, shapes: Shapes): Dot {
 /** Returns the content of src/cli/output/template/fields.json, with one line for each command. */
 export function templateFieldsTable(commands: readonly CommandSummary[], shapes: Shapes): string {
   const lines = commands
-    .filter(takesTemplate)
+    .filter((command) => takesTemplate(command) && !(command.name in LIST_OF_CHANGE))
     .map((command) => `  "${command.name}": ${JSON.stringify(describeDot(command, shapes))}`);
   return `{\n${lines.join(',\n')}\n}\n`;
 }

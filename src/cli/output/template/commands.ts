@@ -31,9 +31,12 @@ const DOCUMENT_COMMANDS: readonly string[] = [
 
 const LISTS_WITHOUT_OUTPUT: readonly string[] = ['containers resolve'];
 
+/** The commands that change one item, each with the list whose fields that item has. */
+export const LIST_OF_CHANGE: Readonly<Record<string, string>> = { 'lb up': 'lb ls' };
+
 /** Whether a template is applied to each row of the command's document. `--output` of a backup is its file. */
 export const printsRows: Scope = ({ name, flags }) =>
   LISTS_WITHOUT_OUTPUT.includes(name) ||
   (flags.includes('output') && name !== 'cluster backup' && !DOCUMENT_COMMANDS.includes(name));
 
-export const takesTemplate: Scope = (command) => printsRows(command) || DOCUMENT_COMMANDS.includes(command.name);
+export const takesTemplate: Scope = (command) => printsRows(command) || DOCUMENT_COMMANDS.includes(command.name) || command.name in LIST_OF_CHANGE;

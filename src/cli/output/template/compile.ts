@@ -3,6 +3,7 @@ import { ZkdError } from '../../../errors.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import { suggestJq, USE_JQ } from '../../hints/template.js';
 import type { Style } from '../../terminal/style.js';
+import { LIST_OF_CHANGE } from './commands.js';
 import { findDot, resolvePath, type Fields } from './fields.js';
 import { templateParts } from './render.js';
 import { findJqFilter, findRequiredFlags, readRows } from './rows.js';
@@ -26,7 +27,7 @@ export interface CompiledTemplate {
 /** Throws `usage` if the template is invalid, or if this call of the command cannot have one. */
 export function compileTemplate(text: string, call: TemplateCall): CompiledTemplate {
   const { command, argv } = call;
-  if (call.isChanging)
+  if (call.isChanging && !(command in LIST_OF_CHANGE))
     throw new ZkdError('usage', 'A template cannot be used in a command that makes changes', { suggestions: [USE_JQ] });
   const dot = findDot(command);
   const jq = suggestJq(command, argv, findJqFilter(command, dot));

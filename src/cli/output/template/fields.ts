@@ -5,6 +5,7 @@
 import { ZkdError } from '../../../errors.js';
 import { formatList } from '../../../runtime/text/plural.js';
 import { findSimilarWords } from '../../../runtime/text/similar-words.js';
+import { LIST_OF_CHANGE } from './commands.js';
 import table from './fields.json' with { type: 'json' };
 
 /** The fields of an object, or the kind of a value without fields: `value` or `list`. */
@@ -29,7 +30,7 @@ const FIELDS_BEYOND_JSON: Readonly<Record<string, Fields>> = { 'containers ls': 
 
 export function findDot(command: string): Dot {
   const dots: Readonly<Record<string, Dot>> = table;
-  const dot = dots[command];
+  const dot = dots[LIST_OF_CHANGE[command] ?? command];
   if (!dot) throw new TypeError(`The fields of "${command}" have not been generated`);
   return { ...dot, fields: { ...dot.fields, ...FIELDS_BEYOND_JSON[command] } };
 }

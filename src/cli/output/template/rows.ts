@@ -9,6 +9,7 @@ const listOf = (value: unknown): readonly unknown[] => value as readonly unknown
 const ROW_READERS: Readonly<Record<string, (document: Document) => unknown>> = {
   'cluster user ls': ({ users, removals }) => [...listOf(users), ...listOf(removals)],
   'containers resolve': (document) => document['instances'] ?? [document],
+  'lb up': ({ balancer }) => (balancer ? [balancer] : []),
   'znode du': ({ entries, root }) => [...listOf(entries), root],
   'znode ls': ({ nodes, children }) => nodes ?? listOf(children).map((name) => ({ name })),
 };

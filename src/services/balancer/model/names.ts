@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { joinPath } from '../../../zookeeper/index.js';
 import { invalidValue } from '../../../errors.js';
+import { fallbackName } from '../../registry/index.js';
 
 /** Version of the label and file formats. zkd does not touch balancers with another version. */
 export const SCHEMA = '1';
@@ -55,6 +56,20 @@ export function containerNameOf(service: string): string {
   const digest = createHash('sha256').update(service).digest('hex').slice(0, 8);
   const sanitized = service.replaceAll(/[^a-zA-Z0-9_.-]+/g, '-').slice(0, 40);
   return `zkd-lb-${sanitized}-${digest}`;
+}
+
+/** Returns the name of a balancer whose default name another ensemble has. */
+export const fallbackNameOf = (cluster: string, service: string): string =>
+  fallbackName(cluster, containerNameOf(service));
+
+interface BalancedService {
+  readonly service: string;
+  readonly registry: { readonly cluster: string | null };
+}
+
+/** Returns the name that a balancer would have without the fallback, or undefined if it has no fallback name. */
+export function defaultNameOf(name: string, { service, registry: { cluster } }: BalancedService): string | undefined {
+  return cluster !== null && name === fallbackNameOf(cluster, service) ? containerNameOf(service) : undefined;
 }
 
 export function parseContainerName(input: string): string {

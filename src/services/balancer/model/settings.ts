@@ -20,6 +20,12 @@ export interface Publication {
   readonly port: number;
 }
 
+/** The value of `--publish`. With `auto`, zkd chooses the port. */
+export interface DesiredPublication {
+  readonly address: string;
+  readonly port: number | 'auto';
+}
+
 /** The registry from which a balancer gets its servers. */
 export interface FollowedRegistry {
   /** The id of the registry, which is stored in one of its znodes. */
@@ -95,14 +101,15 @@ export const DEFAULTS: LiveSettings = {
 };
 export const MAX_SLOTS = 4096;
 
-/** Parses `PORT`, `ADDRESS:PORT` or `[ADDRESS]:PORT`. The default address is 127.0.0.1. */
-export function parsePublication(input: string): Publication {
-  const [, bracketed, plain, digits = ''] = /^(?:(?:\[([^\]]*)\]|([^:]*)):)?(\d{1,5})$/.exec(input) ?? [];
+/** Parses `PORT`, `ADDRESS:PORT` or `[ADDRESS]:PORT`. PORT may be `auto`. The default address is 127.0.0.1. */
+export function parsePublication(input: string): DesiredPublication {
+  const [, bracketed, plain, portText = ''] = /^(?:(?:\[([^\]]*)\]|([^:]*)):)?(\d{1,5}|auto)$/.exec(input) ?? [];
   const address = bracketed ?? plain ?? '127.0.0.1';
-  const port = Number(digits);
+  const port = portText === 'auto' ? portText : Number(portText);
+  const isValidPort = port === 'auto' || (port >= 1 && port <= 65_535);
   const isValidAddress = bracketed === undefined ? isIP(address) === 4 : isIP(address) === 6;
-  if (digits === '' || !isValidAddress || port < 1 || port > 65_535) {
-    throw new ZkdError('usage', `Cannot publish ${JSON.stringify(input)}: use PORT (on 127.0.0.1) or ADDRESS:PORT`);
+  if (!isValidAddress || !isValidPort) {
+    throw new ZkdError('usage', `Cannot publish ${JSON.stringify(input)}: use PORT (on 127.0.0.1) or ADDRESS:PORT, where PORT is a number or auto`);
   }
   return { address, port };
 }

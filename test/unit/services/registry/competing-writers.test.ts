@@ -127,7 +127,7 @@ it('a repeated registration does not replace a record that is rewritten before i
   engine.addImage('web:1');
   await engine.createNetwork({ name: 'app' });
   await engine.startContainer(await engine.createContainer({ name: 'web-1', image: 'web:1', network: 'app' }));
-  const request = { ...RECORD, root: ROOT, advertise: 'network', isPersistent: true } as const;
+  const request = { ...RECORD, port: 80, root: ROOT, advertise: 'network', isPersistent: true } as const;
   const plan = await planRegistration(session, engine, 'web-1', request);
   await plan.apply();
   writeBefore('delete', OF_OTHER_ENGINE);

@@ -1,0 +1,105 @@
+/** `containers run --config` and `--reload-signal`. */
+import { beforeEach, expect, it } from 'vitest';
+import { ZkdError } from '../../../src/errors.js';
+import { useFakeHostPorts, useRefusedConnections } from '../../fakes/fake-host-ports.js';
+import { interceptEngine } from '../../fakes/intercepted-engine.js';
+import { useQuickTime } from '../../support/run/quick-time.js';
+import { createTwoJobWorld, type TwoJobWorld } from '../../support/worlds/two-job-world.js';
+
+useFakeHostPorts();
+useRefusedConnections();
+useQuickTime();
+
+const PATH = '/tmp/shop.json';
+const RUN = `containers:run web:1 --service web --port 80 --config shop:${PATH}`;
+
+let world: TwoJobWorld;
+let job: TwoJobWorld['a'];
+/** The content of the file at each start of a container. */
+let atStart: unknown[];
+beforeEach(async () => {
+  world = await createTwoJobWorld();
+  job = world.a;
+  await job.succeed('config:set shop/mode live');
+  atStart = [];
+  world.engine.onStart = ({ files }) => {
+    atStart.push(JSON.parse(files.get(PATH)?.content?.toString() ?? 'null'));
+  };
+});
+
+const readFile = async (name: string): Promise<unknown> => JSON.parse(String(await world.engine.readFile(name, PATH)));
+const listSignals = () => world.engine.calls.flatMap(({ method, args }) => (method === 'killContainer' ? args[1] : []));
+
+it('writes the file before each replica starts, and records it as a delivery', async () => {
+  await job.succeed(`${RUN} --replicas 2`);
+  expect(atStart).toEqual([{ mode: 'live' }, { mode: 'live' }]);
+  expect((await job.succeed('config:status')).stdout).toMatch(/web-1.*\n.*web-2/);
+});
+
+it('stores a delivery with the signal, which config sync repeats only after a change', async () => {
+  job.startAgent();
+  await job.succeed(`${RUN} --reload-signal SIGUSR1 --wait`);
+  await job.succeed('config:sync --service web');
+  expect(listSignals()).toEqual([]);
+  await job.succeed('config:set shop/mode test');
+  await job.succeed('config:sync --service web');
+  expect(listSignals()).toEqual(["USR1"]);
+  expect(await readFile('web-1')).toEqual({ mode: 'test' });
+});
+
+it('lets a rollout copy the last delivered file and the stored delivery', async () => {
+  job.startAgent();
+  await job.succeed(`${RUN} --reload-signal USR1 --wait`);
+  await job.succeed('config:set shop/mode test');
+  await job.succeed('containers:rollout web --image web:2');
+  expect(atStart).toEqual([{ mode: 'live' }, { mode: 'live' }]);
+  await job.succeed('config:sync --service web');
+  expect(listSignals()).toContain("USR1");
+  expect(await readFile('web-1')).toEqual({ mode: 'test' });
+});
+
+it('leaves the file of a running replica alone, and suggests a command that updates it', async () => {
+  await job.succeed(RUN);
+  await job.succeed('config:set shop/mode test');
+  const { stderr } = await job.succeed(`${RUN} --replicas 2`);
+  expect([await readFile('web-1'), await readFile('web-2')]).toEqual([{ mode: 'live' }, { mode: 'test' }]);
+  const [, words] = /out of date in web-1\. To update it: zkd config sync (.*)/.exec(stderr) ?? [];
+  await job.succeed(`config:sync ${words}`);
+  expect(await readFile('web-1')).toEqual({ mode: 'test' });
+});
+
+it('finishes a run that was killed before it wrote the file', async () => {
+  let isKilled = false;
+  const killed = interceptEngine(world.engine, ({ method }) => {
+    if (isKilled) throw new ZkdError('terminated', 'zkd was killed');
+    isKilled = method === 'createContainer';
+  });
+  await job.run(RUN, killed);
+  expect(world.engine.container('web-1').state).toBe('created');
+  job.startAgent();
+  expect((await job.run('containers:rollout web --image web:2')).stderr).toContain('may not have the files');
+  await job.succeed(RUN);
+  expect(atStart).toEqual([{ mode: 'live' }]);
+});
+
+it.each([
+  ['a prefix without keys', '--config other:/tmp/other.json', 3],
+  ['a missing folder', '--config shop:/missing/shop.json', 1],
+  ['a relative path', '--config shop:shop.json', 2],
+  ['a repeated path', `--config shop:${PATH}`, 2],
+  ['an unknown signal', '--reload-signal RELOAD', 2],
+])('leaves no container after %s', async (_, flag, exitCode) => {
+  expect(await job.run(`${RUN} ${flag}`)).toMatchObject({ exitCode });
+  expect(await world.listNames()).toEqual([]);
+});
+
+it('rejects --reload-signal without --config', async () => {
+  expect(await job.run('containers:run web:1 --port 80 --reload-signal HUP')).toMatchObject({ exitCode: 2 });
+});
+
+it('shows the file in a dry run, and writes nothing', async () => {
+  const paths = [...job.znodes.tree.paths];
+  expect((await job.succeed(`${RUN} --dry-run`)).stdout).toContain(`write ${PATH} to container web-1`);
+  expect(await world.listNames()).toEqual([]);
+  expect(job.znodes.tree.paths).toEqual(paths);
+});

@@ -1,0 +1,132 @@
+/** Another ensemble on the engine has the default name of a replica or a balancer. */
+import { beforeEach, describe, expect, it } from 'vitest';
+import { useFakeHostPorts, useRefusedConnections } from '../../../fakes/fake-host-ports.js';
+import { useQuickTime } from '../../../support/run/quick-time.js';
+import { createTwoJobWorld, type TwoJobWorld } from '../../../support/worlds/two-job-world.js';
+
+useFakeHostPorts();
+useRefusedConnections();
+useQuickTime();
+
+const RUN = 'containers:run --service web --port 80 --replicas 2 web:1';
+
+let world: TwoJobWorld;
+beforeEach(async () => {
+  world = await createTwoJobWorld();
+});
+
+const aliasesOf = (name: string) => world.engine.container(name).spec.networkAliases;
+
+describe('replicas', () => {
+  it("get the ensemble's name in front, and their default names as aliases", async () => {
+    await world.a.succeed(RUN);
+    const { stderr } = await world.b.succeed(RUN);
+    expect(stderr).not.toContain('ensemble "a"');
+    expect(await world.listNames()).toEqual(['b-web-1', 'b-web-2', 'web-1', 'web-2']);
+    expect(aliasesOf('b-web-2')).toEqual(['web-2']);
+  });
+
+  it('get other names if another job takes the default ones after the plan was made', async () => {
+    await world.b.succeed(RUN, world.before('createContainer', () => world.a.succeed(RUN)));
+    expect(await world.listNames()).toEqual(['b-web-1', 'b-web-2', 'web-1', 'web-2']);
+  });
+
+  it('keep their names when the default ones have become free', async () => {
+    await world.a.succeed(RUN);
+    await world.b.succeed(RUN);
+    await world.a.succeed('containers:rm web --force');
+    await world.b.succeed(RUN.replace('2', '3'));
+    expect(await world.listNames()).toEqual(['b-web-1', 'b-web-2', 'b-web-3']);
+  });
+
+  it('keep their names and aliases in a rollout, which also gives them to new replicas', async () => {
+    await world.a.succeed(RUN);
+    world.b.startAgent();
+    await world.b.succeed(`${RUN} --wait`);
+    await world.b.succeed('containers:rollout web --image web:2 --replicas 3');
+    expect(await world.listNames()).toEqual(['b-web-1', 'b-web-2', 'b-web-3', 'web-1', 'web-2']);
+    expect(['b-web-1', 'b-web-3'].map(aliasesOf)).toEqual([['web-1'], ['web-3']]);
+    expect(world.engine.container('web-1').spec.image).toBe('web:1');
+    const repeated = await world.b.succeed('containers:run --service web --port 80 --replicas 3 web:2 --json');
+    expect(JSON.parse(repeated.stdout)).toMatchObject({ changed: false });
+  });
+
+  it("are found by their default names before the other ensemble's", async () => {
+    await world.a.succeed(RUN);
+    world.b.startAgent();
+    await world.b.succeed(`${RUN} --wait`);
+    world.engine.log('b-web-1', 'own line');
+    expect((await world.b.succeed('containers:logs web-1')).stdout).toContain('own line');
+    expect((await world.b.succeed('containers:inspect web-1')).stdout).toContain('b-web-1');
+    await world.b.succeed('containers:wait web-1');
+    await world.b.succeed('config:set shop/mode live');
+    expect((await world.b.succeed('config:sync shop --target web-1:/tmp/shop.env')).stdout).toContain('b-web-1');
+    expect(await world.engine.readFile('web-1', '/tmp/shop.env')).toBeUndefined();
+    expect((await world.b.succeed('containers:drain web-1')).stdout).toContain('b-web-1: drained');
+  });
+
+  it.each([
+    ['an explicit name', '--name web', '--name ANOTHER'],
+    ['a shared volume', '--volume data:/data', 'they would write to volume data'],
+    ['a shared host path', '--volume /srv/data:/data', 'they would write to path /srv/data'],
+  ])('get no other names with %s', async (_, flag, message) => {
+    await world.a.succeed(`${RUN} ${flag}`);
+    const { exitCode, stderr } = await world.b.run(`${RUN} ${flag}`);
+    expect([exitCode, stderr]).toEqual([4, expect.stringContaining(message)]);
+    expect(await world.listNames()).toEqual(['web-1', 'web-2']);
+  });
+
+  it('get other names if they only read a shared volume', async () => {
+    await world.a.succeed(`${RUN} --volume data:/data`);
+    await world.b.succeed(`${RUN} --volume data:/data:ro`);
+  });
+
+  it('get no other names because of a container that zkd has not created', async () => {
+    await world.engine.createContainer({ name: 'web-1', image: 'web:1' });
+    expect(await world.b.run(RUN)).toMatchObject({ exitCode: 4 });
+  });
+});
+
+describe('a balancer', () => {
+  it("gets the ensemble's name in front, and keeps it and its alias in a replacement", async () => {
+    await world.a.succeed('lb:up web');
+    await world.b.succeed('lb:up web');
+    expect(await world.listNames()).toEqual(['b-zkd-lb-web', 'zkd-lb-web']);
+    expect(aliasesOf('b-zkd-lb-web')).toContain('zkd-lb-web');
+    await world.a.succeed('lb:rm web --force');
+    await world.b.succeed('lb:up web --publish 8080');
+    expect(await world.listNames()).toEqual(['b-zkd-lb-web']);
+    expect(aliasesOf('b-zkd-lb-web')).toContain('zkd-lb-web');
+  });
+
+  it.each(['findContainer', 'createContainer'] as const)(
+    'gets another name if another job takes the default one before %s',
+    async (method) => {
+      const { stderr } = await world.b.succeed('lb:up web', world.before(method, () => world.a.succeed('lb:up web')));
+      expect(stderr).not.toMatch(/failed|ensemble "a"/i);
+      expect(await world.listNames()).toEqual(['b-zkd-lb-web', 'zkd-lb-web']);
+    },
+  );
+
+  it("is found by its default name before the other ensemble's", async () => {
+    await world.a.succeed('lb:up web');
+    await world.b.succeed('lb:up web');
+    expect((await world.b.succeed('lb:sync zkd-lb-web')).stdout).toContain('b-zkd-lb-web');
+    await world.b.succeed('lb:rm zkd-lb-web --force');
+    expect(await world.listNames()).toEqual(['zkd-lb-web']);
+  });
+
+  it('is not removed by its default name for another ensemble', async () => {
+    await world.a.succeed('lb:up web');
+    await world.b.succeed('lb:up web');
+    await world.a.succeed('lb:rm zkd-lb-web --force');
+    expect(await world.a.run('lb:rm zkd-lb-web --force')).toMatchObject({ exitCode: 3 });
+    expect(await world.listNames()).toEqual(['b-zkd-lb-web']);
+  });
+
+  it.each(['--name zkd-lb-web', '--network zkd-a'])('gets no other name with %s', async (flag) => {
+    await world.a.succeed('lb:up web');
+    expect(await world.b.run(`lb:up web ${flag}`)).toMatchObject({ exitCode: 4 });
+    expect(await world.listNames()).toEqual(['zkd-lb-web']);
+  });
+});
