@@ -69,7 +69,10 @@ export async function readSyncInput(input: SyncInput): Promise<DeliveryFinder> {
 
 async function withOwnNames(selector: TargetSelector, { findOwnName }: SyncInput): Promise<TargetSelector> {
   if (selector.kind === 'service') return selector;
-  const targets = selector.targets.map(async ({ container, path }) => ({ container: await findOwnName(container), path }));
+  const targets = selector.targets.map(async ({ container, path }) => ({
+    container: await findOwnName(container),
+    path,
+  }));
   return { kind: 'named', targets: await Promise.all(targets) };
 }
 

@@ -25,32 +25,32 @@ export async function findContainerTarget(
   flags: { readonly network?: string; readonly root: string },
   { engine, targets, identity: sessionIdentity, output }: TargetLookup,
 ): Promise<ContainerTarget> {
-    const explicitNetwork = flags.network === undefined ? undefined : await fullNetworkName(engine, flags.network);
-    const target = await preferEnsembleOnNetwork(await targets.first(), explicitNetwork, targets.context);
-    if (target.kind !== 'ensemble') {
-      const connect = formatConnectString(target.connect);
-      if (explicitNetwork === undefined) {
-        throw new ZkdError('usage', '--connect requires --network', {
-          suggestions: ['--network NAME'],
-        });
-      }
-      if (target.connect.servers.some(({ host }) => isLoopback(host)))
-        output.printWarning(`Inside a container, ${connect} refers to that container itself, not to this machine`);
-      const identity = await sessionIdentity.read(engine);
-      const servers = (await resolveOnNetwork(engine, explicitNetwork, target.connect.servers)) ?? identity;
-      const dependentLabels = await readDependentLabels(engine, parseIdentity(identity.cluster, connect).cluster);
-      const owner = { remote: targets.selection.remote?.name, servers, root: flags.root, dependentLabels };
-      return { network: explicitNetwork, connect, ensemble: connect, owner };
+  const explicitNetwork = flags.network === undefined ? undefined : await fullNetworkName(engine, flags.network);
+  const target = await preferEnsembleOnNetwork(await targets.first(), explicitNetwork, targets.context);
+  if (target.kind !== 'ensemble') {
+    const connect = formatConnectString(target.connect);
+    if (explicitNetwork === undefined) {
+      throw new ZkdError('usage', '--connect requires --network', {
+        suggestions: ['--network NAME'],
+      });
     }
-    const { cluster } = target;
-    const { id: ensembleId, ...access } = await readInternalAccess(engine, cluster);
-    const owner = {
-      cluster,
-      ensembleId,
-      root: flags.root,
-      dependentLabels: await readDependentLabels(engine, cluster),
-    };
-    if (explicitNetwork === undefined || explicitNetwork === access.network)
-      return { ...access, ensemble: cluster, owner };
-    throw new ZkdError('usage', `Ensemble "${cluster}" is on network "${access.network}", not on "${explicitNetwork}"`);
+    if (target.connect.servers.some(({ host }) => isLoopback(host)))
+      output.printWarning(`Inside a container, ${connect} refers to that container itself, not to this machine`);
+    const identity = await sessionIdentity.read(engine);
+    const servers = (await resolveOnNetwork(engine, explicitNetwork, target.connect.servers)) ?? identity;
+    const dependentLabels = await readDependentLabels(engine, parseIdentity(identity.cluster, connect).cluster);
+    const owner = { remote: targets.selection.remote?.name, servers, root: flags.root, dependentLabels };
+    return { network: explicitNetwork, connect, ensemble: connect, owner };
+  }
+  const { cluster } = target;
+  const { id: ensembleId, ...access } = await readInternalAccess(engine, cluster);
+  const owner = {
+    cluster,
+    ensembleId,
+    root: flags.root,
+    dependentLabels: await readDependentLabels(engine, cluster),
+  };
+  if (explicitNetwork === undefined || explicitNetwork === access.network)
+    return { ...access, ensemble: cluster, owner };
+  throw new ZkdError('usage', `Ensemble "${cluster}" is on network "${access.network}", not on "${explicitNetwork}"`);
 }

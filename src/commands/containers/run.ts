@@ -114,7 +114,8 @@ Running the command again creates missing containers, and starts stopped ones. U
     { description: 'Start the service nginx on port 80', command: '<%= config.bin %> containers run nginx:1.28' },
     {
       description: 'Start three replicas with a configuration file, and wait until they serve',
-      command: '<%= config.bin %> containers run --service web --replicas 3 --config shop:/tmp/shop.json --wait nginx:1.28',
+      command:
+        '<%= config.bin %> containers run --service web --replicas 3 --config shop:/tmp/shop.json --wait nginx:1.28',
     },
     {
       description: 'Set a variable, a volume, a memory limit and a host port',

@@ -80,7 +80,8 @@ Run the command again to change a setting; those that you omit keep their values
       env: 'ZKD_LB_PUBLISH',
       helpValue: '[ADDRESS:]PORT',
       parse: async (input) => parsePublication(input),
-      summary: 'Host port, or auto for a free one, on 127.0.0.1 unless you add an address. [default when created: none]',
+      summary:
+        'Host port, or auto for a free one, on 127.0.0.1 unless you add an address. [default when created: none]',
     })(),
     ...balancerFlags,
     network: custom({
@@ -95,7 +96,8 @@ Run the command again to change a setting; those that you omit keep their values
         env: 'ZKD_LB_NAME',
         helpValue: 'NAME',
         parse: async (input) => parseContainerName(input),
-        summary: 'Name of the container. [default: zkd-lb-SERVICE, or ENSEMBLE-zkd-lb-SERVICE if another ensemble has that]',
+        summary:
+          'Name of the container. [default: zkd-lb-SERVICE, or ENSEMBLE-zkd-lb-SERVICE if another ensemble has that]',
       })(),
       image: string({
         env: 'ZKD_LB_IMAGE',

@@ -9,7 +9,12 @@ import { MIB } from '../../runtime/bytes.js';
 /** A command prefix that corrects the server addresses in the configuration, and then runs the rest of the command. */
 const START_WRAPPER = ['sh', '-c', 'perl -e "$0" start; exec "$@"', SCRIPT];
 
-export function balancerContainer(name: string, settings: CreationSettings, imageId: string, alias?: string): ContainerSpec {
+export function balancerContainer(
+  name: string,
+  settings: CreationSettings,
+  imageId: string,
+  alias?: string,
+): ContainerSpec {
   const { publish } = settings;
   const networkAliases = alias === undefined ? [name] : [name, alias];
   return {

@@ -67,7 +67,9 @@ export async function planBalancer(
   const context = contextFor({ engine, session });
   const resolved = await resolveRequest(options, engine, session);
   await unlessAborted(rejectWorkers(resolved, { engine, session }), signal);
-  const preview = await withChosenName(resolved, context, (name) => checkRequest({ ...resolved, name }, session, context));
+  const preview = await withChosenName(resolved, context, (name) =>
+    checkRequest({ ...resolved, name }, session, context),
+  );
   return {
     preview,
     async apply() {
@@ -79,9 +81,7 @@ export async function planBalancer(
         outageTimeoutMs: timeoutMs,
       });
       const onDelay = (warning: string): void => context.observer.warn(warning);
-      const leased = contextFor(
-        bindToLease({ engine, session }, lease, { timeoutMs, signal, onDelay }),
-      );
+      const leased = contextFor(bindToLease({ engine, session }, lease, { timeoutMs, signal, onDelay }));
       const result = await withChosenName(resolved, context, (name) =>
         runUnderLease(
           leased.engine,

@@ -43,7 +43,7 @@ it('stores a delivery with the signal, which config sync repeats only after a ch
   expect(listSignals()).toEqual([]);
   await job.succeed('config:set shop/mode test');
   await job.succeed('config:sync --service web');
-  expect(listSignals()).toEqual(["USR1"]);
+  expect(listSignals()).toEqual(['USR1']);
   expect(await readFile('web-1')).toEqual({ mode: 'test' });
 });
 
@@ -54,7 +54,7 @@ it('lets a rollout copy the last delivered file and the stored delivery', async 
   await job.succeed('containers:rollout web --image web:2');
   expect(atStart).toEqual([{ mode: 'live' }, { mode: 'live' }]);
   await job.succeed('config:sync --service web');
-  expect(listSignals()).toContain("USR1");
+  expect(listSignals()).toContain('USR1');
   expect(await readFile('web-1')).toEqual({ mode: 'test' });
 });
 

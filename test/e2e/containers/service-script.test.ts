@@ -31,7 +31,7 @@ CMD ["sleep", "600"]`;
 
 const SCRIPT = `
 zkd cluster up --size 1 --client-port auto
-zkd containers agent --explicit --detach
+zkd containers agent --explicit --detach --filter network=zkd-$ZKD_CLUSTER
 zkd config apply $ZKD_CLUSTER.yaml --yes
 zkd containers run --service ${web} --replicas 3 --config shop:/tmp/shop.json --reload-signal HUP --wait ${web}:1
 zkd containers run --service ${worker} --replicas 2 --port none --wait ${worker}:1
@@ -47,7 +47,9 @@ beforeAll(async () => {
   for (const [name, dockerfile] of Object.entries({ [web]: WEB, [worker]: WORKER })) {
     for (const version of [1, 2]) {
       const input = `${dockerfile}\nENV VERSION=${version}`;
-      await execa('docker', ['build', '--force-rm', '--network', 'none', '--tag', `${name}:${version}`, '-'], { input });
+      await execa('docker', ['build', '--force-rm', '--network', 'none', '--tag', `${name}:${version}`, '-'], {
+        input,
+      });
     }
     ensembles.defer(() => docker('rmi', '--force', `${name}:1`, `${name}:2`));
   }
@@ -56,7 +58,13 @@ beforeAll(async () => {
 /** Runs the script, and returns its output and a function that runs further lines. */
 async function runJob() {
   const name = ensembles.name();
-  const env = { ZKD_CLUSTER: name, ZKD_CLUSTER_IMAGE: IMAGE, ZKD_HEAP: '64m', ZKD_LB_IMAGE: HAPROXY, ZKD_TIMEOUT: '120s' };
+  const env = {
+    ZKD_CLUSTER: name,
+    ZKD_CLUSTER_IMAGE: IMAGE,
+    ZKD_HEAP: '64m',
+    ZKD_LB_IMAGE: HAPROXY,
+    ZKD_TIMEOUT: '120s',
+  };
   const run = (lines: string) =>
     execa('bash', ['-euo', 'pipefail', '-c', lines.replaceAll(/\bzkd /g, `${ZKD} `)], { env, stdin: 'ignore' });
   ensembles.defer(() => removeContainers(`(${name}-)?(zkd-lb-)?(${web}|${worker})`));
@@ -70,7 +78,7 @@ it('passes as two parallel jobs, each with its own replicas, file and balancer',
   for (const { name, stdout, stderr, run } of jobs) {
     expect(stdout).toContain('migrated');
     expect(stdout).toMatch(new RegExp(String.raw`"job": "${name}"\s*}\s*$`));
-    expect(stderr).not.toMatch(/Warning|Failed/);
+    expect(stderr).not.toMatch(/Failed|Warning(?!.* belongs to ensemble)/);
     // The default names lead to the job's own containers on its network.
     const hosts = await run(`zkd containers run --rm ${worker}:1 getent hosts ${web}-3 zkd-lb-${web}`);
     expect(hosts.stdout.split('\n')).toHaveLength(2);

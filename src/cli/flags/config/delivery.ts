@@ -117,7 +117,10 @@ export function deliveryRulesOf(flags: DeliveryFlagValues): Omit<DeliveryRules, 
   return { after: afterDeliveryOf(flags), owner: { mode, ...owner }, timeoutMs, maxUnavailable };
 }
 
-export const afterSignal = (signal: NodeJS.Signals): AfterDelivery => ({ kind: 'signal', signal: signal.replace(/^SIG/, '') });
+export const afterSignal = (signal: NodeJS.Signals): AfterDelivery => ({
+  kind: 'signal',
+  signal: signal.replace(/^SIG/, ''),
+});
 
 function afterDeliveryOf({ signal, exec, restart }: DeliveryFlagValues): AfterDelivery {
   if (signal !== undefined) return afterSignal(signal);

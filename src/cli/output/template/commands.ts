@@ -39,4 +39,5 @@ export const printsRows: Scope = ({ name, flags }) =>
   LISTS_WITHOUT_OUTPUT.includes(name) ||
   (flags.includes('output') && name !== 'cluster backup' && !DOCUMENT_COMMANDS.includes(name));
 
-export const takesTemplate: Scope = (command) => printsRows(command) || DOCUMENT_COMMANDS.includes(command.name) || command.name in LIST_OF_CHANGE;
+export const takesTemplate: Scope = (command) =>
+  printsRows(command) || DOCUMENT_COMMANDS.includes(command.name) || command.name in LIST_OF_CHANGE;

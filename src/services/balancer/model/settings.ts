@@ -109,7 +109,10 @@ export function parsePublication(input: string): DesiredPublication {
   const isValidPort = port === 'auto' || (port >= 1 && port <= 65_535);
   const isValidAddress = bracketed === undefined ? isIP(address) === 4 : isIP(address) === 6;
   if (!isValidAddress || !isValidPort) {
-    throw new ZkdError('usage', `Cannot publish ${JSON.stringify(input)}: use PORT (on 127.0.0.1) or ADDRESS:PORT, where PORT is a number or auto`);
+    throw new ZkdError(
+      'usage',
+      `Cannot publish ${JSON.stringify(input)}: use PORT (on 127.0.0.1) or ADDRESS:PORT, where PORT is a number or auto`,
+    );
   }
   return { address, port };
 }

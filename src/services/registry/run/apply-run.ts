@@ -59,7 +59,11 @@ export async function applyRun(request: RunRequest, plan: RunPlan, context: Appl
     firstId = await engine.createContainer(appContainer(request, first.name));
   } catch (error) {
     if (!hasReason(error, 'name-taken'))
-      throw incompleteRunError(request, [], plan.steps.map(({ name }) => ({ name, error })));
+      throw incompleteRunError(
+        request,
+        [],
+        plan.steps.map(({ name }) => ({ name, error })),
+      );
     await awaitNameHolder(first.name, context);
     return retry();
   }

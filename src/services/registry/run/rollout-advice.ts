@@ -83,14 +83,18 @@ function selectContainers(request: RunRequest, existing: readonly ContainerSumma
   const names = containerNames(request);
   const surplus = findSurplus(request, existing);
   const serviceContainers = existing.filter(
-    (container) => container.labels[SERVICE_LABEL.service] === service && !belongsElsewhere(container, request.owner ?? {}),
+    (container) =>
+      container.labels[SERVICE_LABEL.service] === service && !belongsElsewhere(container, request.owner ?? {}),
   );
   const existingNames = serviceContainers.map((container) => container.name);
   const hasOthers = existingNames.some(
     (existingName) => !names.includes(existingName) && !surplus.includes(existingName),
   );
   const areReplicasMissing = surplus.length === 0 && names.some((desiredName) => !existingNames.includes(desiredName));
-  return [...(hasOthers ? ['--name', baseNameOf(request)] : []), ...(areReplicasMissing ? ['--replicas', String(replicas)] : [])];
+  return [
+    ...(hasOthers ? ['--name', baseNameOf(request)] : []),
+    ...(areReplicasMissing ? ['--replicas', String(replicas)] : []),
+  ];
 }
 
 const pairsOf = (pairs: Variables = {}): string[] => Object.entries(pairs).map(([key, value]) => `${key}=${value}`);

@@ -16,14 +16,7 @@ import { findDefaultPort } from './default-port.js';
 import { describeOverrides } from './reserved-settings.js';
 import { adviseOnConflicts } from './rollout-advice.js';
 import { containerNames, type AppWithoutPort, type RunRequest } from './run-plan.js';
-import {
-  conflictOf,
-  type Conflict,
-  nameConflictError,
-  planRun,
-  type RunPlan,
-  type RunStep,
-} from './run-steps.js';
+import { conflictOf, type Conflict, nameConflictError, planRun, type RunPlan, type RunStep } from './run-steps.js';
 import type { StartFilePlanner } from './start-files.js';
 import { checkNoneReplaced } from './stop-first.js';
 import type { ActionContext } from '../../../action-context.js';
@@ -97,7 +90,9 @@ async function planWithPort(desired: RunRequest, context: PlanContext, retries =
   const overrides = request.hasUser === true ? describeOverrides(request.container.env, request.connect) : [];
   for (const warning of overrides) context.observer.warn(warning);
   if (plan.steps.some(({ action }) => action !== 'kept')) await checkNetwork(request.network, engine);
-  const replicas = existing.filter(({ id, name }) => plan.surplus.includes(name) || plan.steps.some((step) => step.id === id));
+  const replicas = existing.filter(
+    ({ id, name }) => plan.surplus.includes(name) || plan.steps.some((step) => step.id === id),
+  );
   const writeStartFiles = await context.planStartFiles?.(replicas);
   const pulls = createsContainer(plan) ? await planPull(request, context) : [];
   const steps = [
@@ -185,4 +180,3 @@ async function planPull(request: RunRequest, context: RunContext): Promise<reado
   const { steps } = await previewImage(context.engine, request.container.image, imageRequest(request, context));
   return steps;
 }
-

@@ -9,4 +9,3 @@ export function writableSources(mounts: readonly VolumeMount[] = []): string[] {
     return volume === undefined ? [] : [`volume ${volume}`];
   });
 }
-

@@ -27,7 +27,10 @@ describe('replicas', () => {
   });
 
   it('get other names if another job takes the default ones after the plan was made', async () => {
-    await world.b.succeed(RUN, world.before('createContainer', () => world.a.succeed(RUN)));
+    await world.b.succeed(
+      RUN,
+      world.before('createContainer', () => world.a.succeed(RUN)),
+    );
     expect(await world.listNames()).toEqual(['b-web-1', 'b-web-2', 'web-1', 'web-2']);
   });
 
@@ -102,7 +105,10 @@ describe('a balancer', () => {
   it.each(['findContainer', 'createContainer'] as const)(
     'gets another name if another job takes the default one before %s',
     async (method) => {
-      const { stderr } = await world.b.succeed('lb:up web', world.before(method, () => world.a.succeed('lb:up web')));
+      const { stderr } = await world.b.succeed(
+        'lb:up web',
+        world.before(method, () => world.a.succeed('lb:up web')),
+      );
       expect(stderr).not.toMatch(/failed|ensemble "a"/i);
       expect(await world.listNames()).toEqual(['b-zkd-lb-web', 'zkd-lb-web']);
     },
