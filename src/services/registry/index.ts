@@ -96,7 +96,7 @@ export { describeReservedChanges } from './run/reserved-settings.js';
 export { createJobName, findAbandonedJobs, jobContainer, type Job, type JobLock } from './run/job-container.js';
 export { checkNetwork, imageRequest, planContainers, type RunContext, type RunPreview } from './run/run-containers.js';
 export { awaitNameHolder, type FailedContainer, type RunResult } from './run/apply-run.js';
-export { mayLackStartFiles, missingStartFilesError, type StartFile, type StartFileWriter } from './run/start-files.js';
+export { mayMissStartFiles, missingStartFilesError, type StartFile, type StartFileWriter } from './run/start-files.js';
 export { writableSources } from './run/writable-sources.js';
 export { defaultNameOf, fallbackName, findOwnName, hasFallbackName, renameReplica } from './records/fallback-names.js';
 export {

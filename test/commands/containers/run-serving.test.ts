@@ -1,5 +1,6 @@
 /** What `containers run --wait` waits for, with a balancer and for workers. */
 import { beforeEach, describe, expect, it } from 'vitest';
+import { parseAcl } from '../../../src/zookeeper/index.js';
 import { useFakeHostPorts, useRefusedConnections } from '../../fakes/fake-host-ports.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 import { createTwoJobWorld, type TwoJobWorld } from '../../support/worlds/two-job-world.js';
@@ -41,6 +42,12 @@ describe('containers run --wait with a balancer', () => {
   });
 });
 
+it("containers run --wait needs no access to the registry's id if the service has no balancer", async () => {
+  job.znodes.put('/zkd/registry', { acl: parseAcl('world:anyone:c') });
+  job.startAgent();
+  await job.succeed('containers:run web:1 --service web --port 80 --wait');
+});
+
 describe('a service with --port none', () => {
   const RUN = 'containers:run web:1 --service worker --port none --replicas 2';
 
@@ -51,6 +58,7 @@ describe('a service with --port none', () => {
     const { stdout } = await job.succeed('containers:ls --json');
     expect(JSON.parse(stdout)).toMatchObject({ containers: [worker, worker] });
     expect((await job.succeed('containers:ls')).stdout).not.toMatch(/null|NaN/);
+    await job.succeed('containers:diff --explicit');
     await job.succeed('containers:wait worker --min-instances 2');
     await job.succeed('containers:rollout worker --image web:2');
     await job.succeed('containers:restart worker');

@@ -236,7 +236,8 @@ describe('containers ls', () => {
   });
 
   it("lets Curator read a worker's record, which resolve refuses", async () => {
-    const [service, image] = [`${cluster.name}-worker`, await httpServerImage()];
+    const service = `${cluster.name}-worker`;
+    const image = await httpServerImage();
     const target = ['--cluster', cluster.name];
     await succeed(['containers', 'run', '--service', service, '--port', 'none', '--id', 'w1', ...target, image]);
     await succeed(['containers', 'agent', '--explicit', '--once', '--filter', `name=${service}`, ...target]);

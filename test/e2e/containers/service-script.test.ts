@@ -9,7 +9,8 @@ import { docker, IMAGE, useEnsembles } from '../../support/scenario.js';
 import { HAPROXY } from '../../support/scenarios/balanced-services.js';
 
 const ensembles = useEnsembles();
-const [web, worker] = ['web', 'worker'].map((service) => `${ensembles.name()}-${service}`) as [string, string];
+const web = `${ensembles.name()}-web`;
+const worker = `${ensembles.name()}-worker`;
 
 /** The server responds with the configuration file. It does not start without it, and reads it again after SIGHUP. */
 const WEB = String.raw`FROM ${HAPROXY}
@@ -70,7 +71,8 @@ async function runJob() {
   ensembles.defer(() => removeContainers(`(${name}-)?(zkd-lb-)?(${web}|${worker})`));
   ensembles.defer(() => run('zkd containers agent --stop'));
   await writeFile(`${name}.yaml`, `shop:\n  job: ${name}\n`);
-  return { name, run, ...(await run(SCRIPT)) };
+  const { stdout, stderr } = await run(SCRIPT);
+  return { name, run, stdout, stderr };
 }
 
 it('passes as two parallel jobs, each with its own replicas, file and balancer', { timeout: 300_000 }, async () => {

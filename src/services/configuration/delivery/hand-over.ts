@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import type { ContainerSummary, Engine, EngineIdentity, FileEntry } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
-import { mayLackStartFiles, missingStartFilesError, OWNER_LABEL, SERVICE_LABEL } from '../../registry/index.js';
+import { mayMissStartFiles, missingStartFilesError, OWNER_LABEL, SERVICE_LABEL } from '../../registry/index.js';
 import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { temporaryPathOf } from './atomic-write.js';
 import { backupPathOf, isSameFile, readWithBackup } from './backup.js';
@@ -82,9 +82,9 @@ export async function copyDeliveredFiles(
 
 /** Rejects if a killed `containers run --config` has left no replica that is known to have the files. */
 async function rejectIncompleteSource(engine: Engine, from: ContainerRef): Promise<void> {
-  if (!mayLackStartFiles(from)) return;
+  if (!mayMissStartFiles(from)) return;
   const siblings = await findSiblings(engine, from);
-  if (siblings.every(mayLackStartFiles)) throw missingStartFilesError(from.name);
+  if (siblings.every(mayMissStartFiles)) throw missingStartFilesError(from.name);
 }
 
 /** Lists the paths of the files that a replacement of this container would get. */

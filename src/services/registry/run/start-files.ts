@@ -20,7 +20,7 @@ export type StartFileWriter = (containerId: string) => Promise<void>;
 export type StartFilePlanner = (replicas: readonly ContainerSummary[]) => Promise<StartFileWriter>;
 
 /** Whether the container may not have its files, because zkd was killed between its creation and its start. */
-export function mayLackStartFiles({ state, labels }: Pick<ContainerSummary, 'state' | 'labels'>): boolean {
+export function mayMissStartFiles({ state, labels }: Pick<ContainerSummary, 'state' | 'labels'>): boolean {
   return state === 'created' && CONFIG_KEY in (parseStoredObject(labels[RUN_LABEL] ?? '') ?? {});
 }
 

@@ -11,6 +11,7 @@ import {
   liveSettingsLine,
   parseCheckPath,
   parsePublication,
+  type Publication,
   readCreationSettings,
   readLiveSettings,
   type CreationSettings,
@@ -270,7 +271,7 @@ describe('settings of a balancer', () => {
     ['0.0.0.0:80', '0.0.0.0:80'],
     ['[::1]:80', '[::1]:80'],
   ])('parse the publication %s as %s', (input, published) => {
-    expect(formatPublication(parsePublication(input))).toBe(published);
+    expect(formatPublication(parsePublication(input) as Publication)).toBe(published);
   });
 
   it.each([

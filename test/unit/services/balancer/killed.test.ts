@@ -16,6 +16,7 @@ async function bringUp(
   const session = await openFakeSession(world.znodes);
   const request: UpRequest = {
     service: 'web',
+    name: 'zkd-lb-web',
     registry: { id: 'registry', cluster: null, connect: 'fake:2181', root: '/docker' },
     explicit: { publish: parsePublication(publish), network: 'app', image: HAPROXY_IMAGE },
     network: undefined,
