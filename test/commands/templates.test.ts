@@ -166,6 +166,7 @@ describe('before it connects, a command rejects', () => {
     'cluster helper-pod': 'zk-0',
     'cluster query': 'srvr',
     'config get': 'key',
+    'lb up': 'web',
     'session inspect': '0x1',
     'znode diff': '/a /b',
   };
@@ -234,8 +235,8 @@ describe('before it connects, a command rejects', () => {
   });
 });
 
-it('no command that always makes changes takes a template', () => {
-  expect(commands.filter(takesTemplate).filter(({ changes }) => changes === true)).toEqual([]);
+it('of the commands that always make changes, only lb up takes a template', () => {
+  expect(commands.filter(takesTemplate).filter(({ changes }) => changes === true)).toMatchObject([{ name: 'lb up' }]);
 });
 
 it('the value of another flag is no template, even if it starts like -f', async () => {

@@ -113,9 +113,8 @@ Running the command again creates missing containers, and starts stopped ones. U
   static override examples = [
     { description: 'Start the service nginx on port 80', command: '<%= config.bin %> containers run nginx:1.28' },
     {
-      description: 'Start three replicas with a configuration file, and wait until they serve',
-      command:
-        '<%= config.bin %> containers run --service web --replicas 3 --config shop:/tmp/shop.json --wait nginx:1.28',
+      description: 'Start three replicas, and wait until they serve',
+      command: '<%= config.bin %> containers run --service web --replicas 3 --wait nginx:1.28',
     },
     {
       description: 'Set a variable, a volume, a memory limit and a host port',
@@ -137,7 +136,7 @@ Running the command again creates missing containers, and starts stopped ones. U
       env: 'ZKD_CONTAINERS_WAIT',
       allowNo: true,
       default: false,
-      summary: 'Wait until all containers are registered, healthy or up for 2s, and in their balancer.',
+      summary: 'Wait until all containers are registered, healthy or up for two seconds, and in their balancer.',
     }),
     name: string({
       env: 'ZKD_CONTAINERS_NAME',

@@ -59,9 +59,11 @@ describe.each([
     await startRun('second');
   });
 
-  async function expectConflict(): Promise<void> {
+  async function expectFallback(): Promise<void> {
     const before = await find(name);
-    expect(await zkd(`${create} --cluster second`)).toMatchObject({ exitCode: 4 });
+    await succeed(`${create} --cluster second`);
+    expect(await find(`second-${name}`)).toBeDefined();
+    await world.engine.removeContainer(`second-${name}`, { force: true });
     expect(await find(name)).toEqual(before);
   }
 
@@ -82,7 +84,7 @@ describe.each([
     await endRun('first');
     expect(await find(name)).toMatchObject({ state: 'running' });
     await world.engine.stopContainer(name);
-    await expectConflict();
+    await expectFallback();
   });
 
   it('is not removed by a dry run, or if the new image is missing', async () => {
@@ -105,14 +107,14 @@ describe.each([
     await world.engine.connectNetwork('app', id);
     await endRun('first');
     expect(await find(name)).toMatchObject({ state: 'running' });
-    await expectConflict();
+    await expectFallback();
   });
 
   it('is not replaced while its ensemble or the data of that ensemble exists', async () => {
     await world.engine.stopContainer(id);
-    await expectConflict();
+    await expectFallback();
     await succeed('cluster:down first');
-    await expectConflict();
+    await expectFallback();
   });
 
   it('is started and stopped again by a run with the same name', async () => {
@@ -138,7 +140,7 @@ describe.each([
     await succeed(`${create} --cluster live`);
     await world.engine.stopContainer(name);
     await succeed('cluster:down live --volumes');
-    await expectConflict();
+    await expectFallback();
   });
 });
 

@@ -298,7 +298,7 @@ describe('an image that was committed from a container of the service', () => {
 });
 
 describe('the advice for removing a service', () => {
-  it.each(['cluster:down zk', `${RUN} --cluster other`])('names the owner after %s', async (line) => {
+  it.each(['cluster:down zk', `${RUN} --name web-1 --cluster other`])('names the owner after %s', async (line) => {
     await succeed('cluster:up other --size 1 --no-wait --client-port auto');
     expect((await zkd(line)).stderr).toContain('zkd containers rm web --cluster zk');
     expect(await succeed('containers:rm web --cluster zk --force')).toMatchObject({ containers: REPLICAS });

@@ -135,7 +135,7 @@ describe('a balancer', () => {
   it("is not taken by another ensemble that has a copy of the registry's id", async () => {
     await lb('up', 'web', ...LIVE);
     expect((await lb('sync', ...STAGING)).document['balancers']).toEqual([]);
-    expect(await lb('up', 'web', ...STAGING)).toMatchObject({ exitCode: 4 });
+    expect(await lb('up', 'web', '--name', 'zkd-lb-web', ...STAGING)).toMatchObject({ exitCode: 4 });
   });
 });
 

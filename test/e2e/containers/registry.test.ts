@@ -242,7 +242,7 @@ describe('containers ls', () => {
     await succeed(['containers', 'run', '--service', service, '--port', 'none', '--id', 'w1', ...target, image]);
     await succeed(['containers', 'agent', '--explicit', '--once', '--filter', `name=${service}`, ...target]);
     onTestFinished(async () => {
-      await succeed(['znode', 'rm', `/docker/${service}`, '--recursive', '--force', ...target]);
+      await succeed(['znode', 'rm', `/docker/${service}`, '--recursive', '--yes', ...target]);
     });
     for (const payload of ['Object', 'Void', 'Map'] as const)
       expect(await java.list(payload, service)).toEqual(['w1 null null']);
