@@ -84,7 +84,9 @@ describe.each([
     await endRun('first');
     expect(await find(name)).toMatchObject({ state: 'running' });
     await world.engine.stopContainer(name);
-    await expectFallback();
+    const before = await find(name);
+    await zkd(`${create} --cluster second`);
+    expect(await find(name)).toEqual(before);
   });
 
   it('is not removed by a dry run, or if the new image is missing', async () => {

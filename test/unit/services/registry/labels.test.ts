@@ -185,7 +185,7 @@ describe("zkd's own labels", () => {
     const { services, problems } = read({ labels });
     expect(services).toMatchObject([{ service: 'web', weight: 1, payload: 'none' }]);
     expect(problems).toEqual([
-      'label zkd.port=0 is ignored: it must be a number from 1 to 65535',
+      'label zkd.port=0 is ignored: it must be a number from 1 to 65535, or none',
       'label zkd.weight=-1 is ignored: it must be a number of at least 0',
       'label zkd.health=maybe is ignored: it must be required or ignore',
       'label zkd.payload=xml is ignored: it must be none or spring',
