@@ -12,10 +12,13 @@ export function hasLostNetwork({ networks }: Pick<ContainerSummary, 'networks'>,
   return !networks.some(({ name, id }) => name === network || id.startsWith(network));
 }
 
-/** Starts a container on the network that has this name now. It keeps the aliases that it had on the removed one. */
-export async function startOnNetwork(engine: Engine, id: string, network: string): Promise<void> {
+/**
+ * Starts a container on the network that has this name now. It keeps the aliases that it had on the removed one. If it
+ * was disconnected, the engine has forgotten those, and it gets `aliases`.
+ */
+export async function startOnNetwork(engine: Engine, id: string, network: string, aliases?: readonly string[]): Promise<void> {
   const container = await engine.findContainer(id);
-  if (container && hasLostNetwork(container, network)) await engine.connectNetwork(network, id);
+  if (container && hasLostNetwork(container, network)) await engine.connectNetwork(network, id, aliases);
   try {
     await engine.startContainer(id);
   } catch (error) {

@@ -6,6 +6,7 @@ import { isUnavailable } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import {
   explainUnregistered,
+  findOwnName,
   viewEngine,
   type AgentPresence,
   type EngineView,
@@ -53,6 +54,13 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
     const session = latest?.state === 'connected' ? latest : undefined;
     return ensureAgent({ ...need, target, cluster, session }, this.agentHost);
   }
+
+  /** Returns the name of the ensemble's own replica if this is its default name, and otherwise the name itself. */
+  protected readonly findOwnName = async (name: string): Promise<string> => {
+    const engine = await this.engine();
+    const { cluster } = await this.identity.read(engine);
+    return findOwnName(name, cluster, engine);
+  };
 
   /** Reads the containers of the engine. If the engine is unavailable, warns once and returns undefined. */
   protected engineView(): Promise<EngineView | undefined> {

@@ -54,9 +54,10 @@ export function resolveFlagAliases(
   const mayHaveCommand = acceptsBareCommand(summary);
   const resolved: string[] = [];
   const untranslated: string[] = [];
+  let followsFlag = false;
   for (let index = 0; index < argv.length; index += 1) {
     const word = argv[index] ?? '';
-    const isStray = rejectsStrayValues(summary) && argv[index - 1] !== untranslated[0] && looksLikeValue(word);
+    const isStray = rejectsStrayValues(summary) && followsFlag;
     const followsArgument = mayHaveCommand && untranslated.length > 0 && !untranslated.some(looksLikeFlag);
     // `--no-wait true -- make` must not run `true`.
     const mayBeProgram = !looksLikeFlag(word) && !isStray && !(child && looksLikeValue(word));
@@ -68,6 +69,7 @@ export function resolveFlagAliases(
     const isDropped = isInCommand && translation !== undefined && isValueAlias(word, known);
     if (!isDropped) resolved.push(...(translation?.words ?? [translateArgument(word, summary)]));
     if (!translation) untranslated.push(word);
+    followsFlag = translation !== undefined;
     if (translation?.includesNext) index += 1;
   }
   return { argv: resolved, child };

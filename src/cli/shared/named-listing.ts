@@ -20,8 +20,12 @@ interface NamedQuery {
   readonly minCount: number;
 }
 
+/** Returns the name of the ensemble's own replica if it has a fallback name. */
+type FindOwnName = (name: string) => Promise<string>;
+
 interface ListingContext {
   readonly output: Output;
+  readonly findOwnName: FindOwnName;
   readonly view: () => Promise<EngineView | undefined>;
   readonly explain: (
     session: ZooKeeperSession,
@@ -31,13 +35,14 @@ interface ListingContext {
 }
 
 /** Returns the container with the name, unless the listing of that service or a label shows that it is a service. */
-export function findSelectedContainer(
+export async function findSelectedContainer(
   name: string,
   { view, registrations }: Omit<RegistryListing, 'denied'>,
-): ContainerSummary | undefined {
+  findOwnName: FindOwnName,
+): Promise<ContainerSummary | undefined> {
   if (!view || registrations.length > 0) return undefined;
   const isService = view.containers.some(({ labels }) => labelledService(labels) === name);
-  return isService ? undefined : findNamedContainer(name, view);
+  return isService ? undefined : findNamedContainer(await findOwnName(name), view);
 }
 
 export function selectRecordsOf<Row extends Pick<Registration, 'container'>>(
@@ -51,7 +56,7 @@ export class NamedListing {
   readonly output: Output;
   readonly #query: NamedQuery;
   readonly #context: ListingContext;
-  #isContainer = false;
+  #container: ContainerSummary | undefined;
 
   constructor(query: NamedQuery, context: ListingContext) {
     this.output = context.output;
@@ -61,18 +66,18 @@ export class NamedListing {
 
   /** Whether the latest listing was that of a container. */
   get isContainer(): boolean {
-    return this.#isContainer;
+    return this.#container !== undefined;
   }
 
   /** Reads the records of the service. If nothing shows that there is one, the name may be that of a container. */
   async read(session: ZooKeeperSession): Promise<RegistryListing> {
     const { root, name, minCount } = this.#query;
-    this.#isContainer = false;
+    this.#container = undefined;
     const listing = await readListing(session, { root, service: name }, this.#context.view(), this.output);
-    const container = findSelectedContainer(name, listing);
+    const container = await findSelectedContainer(name, listing, this.#context.findOwnName);
     // The agent may name a service after its first container, and others may follow.
     if (!container || (minCount > 1 && labelledService(container.labels) === undefined)) return listing;
-    this.#isContainer = true;
+    this.#container = container;
     const all = await readListing(session, { root }, Promise.resolve(listing.view), this.output);
     return { ...all, registrations: selectRecordsOf(container, all.registrations) };
   }
@@ -80,7 +85,8 @@ export class NamedListing {
   /** Finds out and prints why containers are missing from the latest listing. */
   async explain(session: ZooKeeperSession, listing: RegistryListing): Promise<Explanation> {
     const { root, name } = this.#query;
-    if (this.#isContainer && listing.registrations.length > 0) return NO_EXPLANATION;
-    return this.#context.explain(session, listing, this.#isContainer ? { root, name } : { root, service: name });
+    const container = this.#container;
+    if (container && listing.registrations.length > 0) return NO_EXPLANATION;
+    return this.#context.explain(session, listing, container ? { root, name: container.name } : { root, service: name });
   }
 }

@@ -24,6 +24,7 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
     'timeout',
     'partial',
     'denied',
+    'refused',
   ];
   static override summary = 'Print the address of an instance of a service.';
   static override description = `Prints HOST:PORT of an instance that is healthy and in service, or exits with 3 if there is none. By default, each call returns the next instance, even across processes and machines. All strategies respect the weights of the instances.
@@ -76,6 +77,7 @@ The address is a TCP port, unless the service has only UDP ports or you pass --t
       { root, name: service, minCount },
       {
         output: this.output,
+        findOwnName: this.findOwnName,
         view: () => this.engineView(),
         explain: (...request) => this.reportUnregistered(...request),
       },

@@ -2,13 +2,14 @@ import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { minCountFlag, timeoutFlag } from '../../cli/flags/common/wait.js';
 import { replicasArgument, rootFlag } from '../../cli/flags/services/registry.js';
 import { NamedListing } from '../../cli/shared/named-listing.js';
-import { InstanceCheck, toResolvedInstance, type ResolvedInstance } from '../../cli/shared/usable-instances.js';
+import { InstanceCheck } from '../../cli/shared/usable-instances.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatCount } from '../../runtime/text/plural.js';
-import { selectUsable } from '../../services/registry/index.js';
+import type { Registration } from '../../services/registry/index.js';
 
 interface WaitResult {
-  readonly instances: readonly ResolvedInstance[];
+  /** The address and the port of a worker are null. */
+  readonly instances: readonly Pick<Registration, 'service' | 'address' | 'port' | 'id'>[];
 }
 
 export default class ContainersWait extends RegistryCommand<WaitResult> {
@@ -38,14 +39,15 @@ Unlike "docker wait", this command does not wait for an exit.`;
       { root: flags.root, name: service, minCount },
       {
         output: this.output,
+        findOwnName: this.findOwnName,
         view: () => this.engineView(),
         explain: (...request) => this.reportUnregistered(...request),
       },
     );
-    const check = new InstanceCheck({ service, minCount, tags: [], isWaiting: true }, listing);
-    const condition = check.toCondition(async (candidates) => selectUsable(candidates));
+    const check = new InstanceCheck({ service, minCount, tags: [], isWaiting: true, countsWorkers: true }, listing);
+    const condition = check.toCondition(async (candidates) => candidates.filter(({ usable }) => usable));
     const usable = await this.sessions.waitFor(condition, flags.timeout);
     this.output.print(`${service}: ${formatCount(usable.length, 'usable instance')}`);
-    return { instances: usable.map(toResolvedInstance) };
+    return { instances: usable.map(({ service, address, port, id }) => ({ service, address, port, id })) };
   }
 }

@@ -4,10 +4,10 @@ export type { HealthCheck } from './haproxy/checks.js';
 export { describeBalancers, listBalancers, type BalancerSummary } from './describe.js';
 export { parseCustomLines } from './model/custom-lines.js';
 export { reconcileBalancers, type ReconcileLog } from './reconcile.js';
-export { DEFAULT_IMAGE, parseContainerName } from './model/names.js';
+export { aliasesOf, DEFAULT_IMAGE, parseContainerName } from './model/names.js';
 export { asBalancer, findBalancers, findEnsembleBalancers, type Balancer } from './observe.js';
 export { waitForHaproxy } from './wait-for-haproxy.js';
-export { planRemoval } from './remove.js';
+export { planRemoval, selectBalancers } from './remove.js';
 export {
   MAX_SLOTS,
   MODES,

@@ -2,7 +2,7 @@
 import { memberClusterOf } from '../../cluster/index.js';
 import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { asBalancer } from '../balancer/index.js';
-import { isJob, SERVICE_LABEL, withNeighbours } from '../registry/index.js';
+import { findOwnName, isJob, SERVICE_LABEL, withNeighbours } from '../registry/index.js';
 import type { SkippedReplica } from '../registry/replicas/index.js';
 import type { Scope } from '../serving/index.js';
 import { describeExternal, describeOtherScope, findRemovable, isRemovable } from './removal-scope.js';
@@ -43,10 +43,10 @@ function merge(earlier: RemovalTarget | undefined, target: RemovalTarget): Remov
 }
 
 async function resolveName(name: string, engine: Engine, selected: Scope): Promise<RemovalTarget | SkippedReplica> {
-  const container = await findContainerByName(name, engine);
+  const container = await findContainerByName(await findOwnName(name, selected.cluster, engine), engine);
   if (!container || (await findRemovable(name, engine, selected)).own.length > 0) return { service: name };
   const service = container.labels[SERVICE_LABEL.service];
-  if (service === undefined || !(await findCreatedContainer(name, engine)))
+  if (service === undefined || !(await findCreatedContainer(container.name, engine)))
     return { container: container.name, cause: describeOtherKind(container) };
   const scope = await withNeighbours(selected, engine, [container]);
   if (isRemovable(container, scope)) return { service, only: [container.name] };

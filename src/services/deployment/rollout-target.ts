@@ -1,7 +1,7 @@
 /** Lets `containers rollout` take the name of a container in place of its service. */
 import { ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { SERVICE_LABEL } from '../registry/index.js';
+import { findOwnName, SERVICE_LABEL } from '../registry/index.js';
 import type { DeploymentContext } from './context.js';
 import type { ScheduleRequest } from './planner.js';
 import { finalName } from './replace.js';
@@ -10,10 +10,10 @@ import { findCreatedContainer, inspectContainers } from './scope.js';
 /** Limits a request to one container if it names that instead of a service. If both have the name, the service wins. */
 export async function resolveContainerName<Request extends ScheduleRequest>(
   request: Request,
-  { engine }: DeploymentContext,
+  { engine, cluster }: DeploymentContext,
 ): Promise<Request> {
   if ((await inspectContainers(request.service, engine)).length > 0) return request;
-  const container = await findCreatedContainer(request.service, engine);
+  const container = await findCreatedContainer(await findOwnName(request.service, cluster, engine), engine);
   const service = container?.labels[SERVICE_LABEL.service];
   if (!container || service === undefined) return request;
   const flag = findServiceFlag(request);

@@ -1,8 +1,8 @@
 /** Starts a container that was stopped, paused or disconnected, and waits until it gets requests. */
 import { hasLostNetwork, isUp, startOnNetwork, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { step } from '../../runtime/step-observer.js';
-import { asBalancer } from '../balancer/index.js';
-import { RUN_LABEL, SERVICE_LABEL } from '../registry/index.js';
+import { aliasesOf, asBalancer } from '../balancer/index.js';
+import { defaultNameOf, mayMissStartFiles, missingStartFilesError, RUN_LABEL, SERVICE_LABEL } from '../registry/index.js';
 import { awaitReturn, classifyReplica } from '../serving/index.js';
 import type { DeploymentContext } from './context.js';
 import { awaitHealthy } from './restart-replica.js';
@@ -13,21 +13,31 @@ function ownNetworkOf(container: ContainerDetails): string | undefined {
   return RUN_LABEL in labels ? labels[SERVICE_LABEL.network] : asBalancer(container)?.creation.network;
 }
 
+/** A replica or a balancer with a fallback name has its default name as an alias. */
+function ownAliasesOf(container: ContainerDetails): string[] | undefined {
+  const balancer = asBalancer(container);
+  if (balancer) return aliasesOf(balancer.name, balancer.creation);
+  const alias = defaultNameOf(container);
+  return alias === undefined ? undefined : [alias];
+}
+
 export const needsStart = (container: ContainerDetails): boolean =>
   !isUp(container) || container.state === 'paused' || hasLostNetwork(container, ownNetworkOf(container));
 
 /** Also connects the container to its network, which `cluster down` and `cluster up` have replaced with a new one. */
 export async function startContainer(container: ContainerDetails, engine: Engine): Promise<void> {
   const { id, state, networkMode } = container;
+  if (mayMissStartFiles(container)) throw missingStartFilesError(container.name);
   const network = ownNetworkOf(container);
+  const aliases = ownAliasesOf(container);
   if (isUp(container)) {
     if (state === 'paused') await engine.unpauseContainer(id);
-    if (network !== undefined && hasLostNetwork(container, network)) await engine.connectNetwork(network, id);
+    if (network !== undefined && hasLostNetwork(container, network)) await engine.connectNetwork(network, id, aliases);
     return;
   }
   // The first network of somebody else's container is renewed only if the container is still connected to it.
   const renewed = network ?? container.networks.find(({ name }) => name === networkMode)?.name;
-  await (renewed === undefined ? engine.startContainer(id) : startOnNetwork(engine, id, renewed));
+  await (renewed === undefined ? engine.startContainer(id) : startOnNetwork(engine, id, renewed, aliases));
 }
 
 /**

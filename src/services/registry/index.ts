@@ -44,9 +44,11 @@ export {
   HEALTH_POLICIES,
   labelledService,
   mayBelongToService,
+  NO_PORT,
   PAYLOADS,
   SERVICE_LABEL,
   springPayloadWarning,
+  type ServicePort,
 } from './records/labels.js';
 export { listRegistrations, viewEngine, type Registrations, type RegistryQuery } from './records/list-registrations.js';
 export {
@@ -80,13 +82,8 @@ export {
 export { readRegistry, type RegistryView } from './records/read-registry.js';
 export { DEFAULT_ROOT, encodeName, servicePath } from './records/registry-paths.js';
 export { observeContainers } from './agent/follow-engine.js';
-export {
-  chooseInstance,
-  findShortage,
-  STRATEGIES,
-  selectUsable,
-  type AddressedRegistration,
-} from './records/resolve.js';
+export { chooseInstance, findShortage, STRATEGIES, selectUsable } from './records/resolve.js';
+export { hasAddress, hasOnlyWorkers, isWorker, noAddressError, type AddressedRegistration } from './records/workers.js';
 export { selectContainer, selectInstances } from './records/select-instance.js';
 export { watchRegistrations, type RegistrationEvent } from './records/watch-registrations.js';
 export {
@@ -101,15 +98,11 @@ export {
 } from './run/app-settings.js';
 export { describeReservedChanges } from './run/reserved-settings.js';
 export { createJobName, findAbandonedJobs, isJob, jobContainer, type Job, type JobLock } from './run/job-container.js';
-export {
-  checkNetwork,
-  imageRequest,
-  planContainers,
-  type FailedContainer,
-  type RunContext,
-  type RunPreview,
-  type RunResult,
-} from './run/run-containers.js';
+export { checkNetwork, imageRequest, planContainers, type RunContext, type RunPreview } from './run/run-containers.js';
+export { awaitNameHolder, type FailedContainer, type RunResult } from './run/apply-run.js';
+export { mayMissStartFiles, missingStartFilesError, type StartFile, type StartFileWriter } from './run/start-files.js';
+export { writableSources } from './run/writable-sources.js';
+export { defaultNameOf, fallbackName, findOwnName, hasFallbackName, renameReplica } from './records/fallback-names.js';
 export {
   checkRun,
   containerNames,

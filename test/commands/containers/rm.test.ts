@@ -302,7 +302,7 @@ describe('an image that was committed from a container of the service', () => {
 describe('the advice for removing a service', () => {
   it('names the owner after a conflict of names', async () => {
     await succeed('cluster:up other --size 1 --no-wait --client-port auto');
-    expect((await zkd(`${RUN} --cluster other`)).stderr).toContain('zkd containers rm web --cluster zk');
+    expect((await zkd(`${RUN} --name web-1 --cluster other`)).stderr).toContain('zkd containers rm web --cluster zk');
     expect(await remove('web --cluster zk --force')).toMatchObject({ containers: REPLICAS });
   });
 

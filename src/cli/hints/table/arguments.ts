@@ -15,7 +15,7 @@ const isZnodeCommand: Scope = ({ name, flags }) => name.startsWith('znode ') && 
  * `--`. `cluster exec` does not, because its argument is optional.
  */
 export const acceptsBareCommand = isCommand('lock run', 'leader run', 'containers run', 'containers exec');
-/** A mistaken command would stay in the container that this one creates. */
+/** A word after a flag may be meant as its second value, and would stay in the container as a mistaken command. */
 export const rejectsStrayValues = isCommand('containers run');
 const isCommandMissing: Scope = (command) => acceptsBareCommand(command) && !command.child;
 

@@ -1,6 +1,7 @@
 /** Turns the template of a command line into a function that formats the command's JSON document. Pure. */
 import { ZkdError } from '../../../errors.js';
 import type { TableLayout } from '../../terminal/table.js';
+import { LIST_OF_CHANGE } from './commands.js';
 import { findDot, resolvePath } from './fields.js';
 import { USE_JQ } from './flag.js';
 import type { Fields } from './nearest-fields.js';
@@ -25,7 +26,7 @@ export interface CompiledTemplate {
 /** Throws `usage` if the template is invalid, or if this call of the command cannot have one. */
 export function compileTemplate(text: string, call: TemplateCall): CompiledTemplate {
   const { command } = call;
-  if (call.isChanging)
+  if (call.isChanging && !(command in LIST_OF_CHANGE))
     throw new ZkdError('usage', 'A template cannot be used in a command that makes changes', { suggestions: [USE_JQ] });
   if (call.isStream)
     throw new ZkdError('usage', 'A template cannot be used in a command that keeps running', { suggestions: [USE_JQ] });

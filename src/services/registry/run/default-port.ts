@@ -3,8 +3,12 @@ import type { Engine } from '../../../engine/index.js';
 import { chooseImage, previewImage, type ImageRequest } from '../../../engine/images/index.js';
 import { ZkdError } from '../../../errors.js';
 import { formatList } from '../../../runtime/text/plural.js';
-import { SERVICE_LABEL } from '../records/labels.js';
-import { containerNames, type AppWithoutPort } from './run-plan.js';
+import { preferOwnName } from '../records/fallback-names.js';
+import { SERVICE_LABEL, type ServicePort } from '../records/labels.js';
+import { readPort } from './app-settings.js';
+import { containerNames, type AppWithoutPort, type RunRequest } from './run-plan.js';
+
+type OwnedApp = AppWithoutPort & Pick<RunRequest, 'owner'>;
 
 interface PortContext {
   readonly engine: Engine;
@@ -13,7 +17,7 @@ interface PortContext {
 }
 
 interface DefaultPort {
-  readonly port: number;
+  readonly port: ServicePort;
   /** Whether the pull policy has been applied, so that the image must not be pulled again. */
   readonly hasChosenImage: boolean;
 }
@@ -22,7 +26,7 @@ interface DefaultPort {
  * Returns the only published port, or else the only TCP port that the image exposes. It pulls the image for that,
  * except in a dry run. Rejects with `usage` if there is no single port.
  */
-export async function findDefaultPort(app: AppWithoutPort, context: PortContext): Promise<DefaultPort> {
+export async function findDefaultPort(app: OwnedApp, context: PortContext): Promise<DefaultPort> {
   const { engine, imageRequest, isDryRun } = context;
   const { image, ports = [] } = app.container;
   const published = [...new Set(ports.map(({ containerPort }) => containerPort))];
@@ -47,17 +51,20 @@ async function listTcpPorts(imageId: string, engine: Engine): Promise<number[]> 
 }
 
 /** Returns a port for a dry run that cannot know it, such that no existing container seems to differ in it. */
-async function assumePort(app: AppWithoutPort, engine: Engine): Promise<number> {
-  const names = containerNames(app);
+async function assumePort(app: OwnedApp, engine: Engine): Promise<ServicePort> {
   const containers = await engine.listContainers({ [SERVICE_LABEL.port]: true });
+  const names = containerNames(app).map((name) => preferOwnName(name, app.owner?.cluster, containers));
   const existing = containers.find(({ name }) => names.includes(name));
-  return Number(existing?.labels[SERVICE_LABEL.port] ?? 0);
+  return existing ? readPort(existing.labels) : 0;
 }
 
 function noSinglePortError(image: string, published: readonly number[], exposed: readonly number[]): ZkdError {
   const ofFlags = published.length === 0 ? '' : `the ports ${formatList(published.map(String))} are published, and `;
   const ofImage = exposed.length === 0 ? 'no TCP port' : `the TCP ports ${formatList(exposed.map(String))}`;
   return new ZkdError('usage', `The port of the service is not clear: ${ofFlags}image "${image}" exposes ${ofImage}`, {
-    suggestions: ['--port PORT, where PORT is the port that the program listens on'],
+    suggestions: [
+      '--port PORT, where PORT is the port that the program listens on',
+      '--port none, if it takes no requests',
+    ],
   });
 }
