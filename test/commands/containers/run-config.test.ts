@@ -68,6 +68,27 @@ it('leaves the file of a running replica alone, and suggests a command that upda
   expect(await readFile('web-1')).toEqual({ mode: 'test' });
 });
 
+it('gives a new replica the last good file if a delivery of the current keys has failed', async () => {
+  // A fake container exits when it gets SIGHUP.
+  await job.succeed(`${RUN} --reload-signal HUP`);
+  await job.succeed('config:set shop/mode broken');
+  expect(await job.run('config:sync --service web')).toMatchObject({ exitCode: 9 });
+  const { stderr } = await job.succeed(`${RUN} --reload-signal HUP --replicas 2`);
+  expect(stderr).toContain(`The replicas get the last delivered ${PATH}`);
+  expect(await readFile('web-2')).toEqual({ mode: 'live' });
+});
+
+it('writes the file of a job, and records no delivery', async () => {
+  const recordStart = world.engine.onStart;
+  world.engine.onStart = async (container) => {
+    await recordStart?.(container);
+    world.engine.exit(container.id, 0);
+  };
+  await job.succeed(`containers:run --rm --config shop:${PATH} web:1`);
+  expect(atStart).toEqual([{ mode: 'live' }]);
+  expect((await job.succeed('config:status')).stdout).not.toContain(PATH);
+});
+
 it('finishes a run that was killed before it wrote the file', async () => {
   let isKilled = false;
   const killed = interceptEngine(world.engine, ({ method }) => {
