@@ -16,7 +16,12 @@ export function hasLostNetwork({ networks }: Pick<ContainerSummary, 'networks'>,
  * Starts a container on the network that has this name now. It keeps the aliases that it had on the removed one. If it
  * was disconnected, the engine has forgotten those, and it gets `aliases`.
  */
-export async function startOnNetwork(engine: Engine, id: string, network: string, aliases?: readonly string[]): Promise<void> {
+export async function startOnNetwork(
+  engine: Engine,
+  id: string,
+  network: string,
+  aliases?: readonly string[],
+): Promise<void> {
   const container = await engine.findContainer(id);
   if (container && hasLostNetwork(container, network)) await engine.connectNetwork(network, id, aliases);
   try {

@@ -87,6 +87,10 @@ export class NamedListing {
     const { root, name } = this.#query;
     const container = this.#container;
     if (container && listing.registrations.length > 0) return NO_EXPLANATION;
-    return this.#context.explain(session, listing, container ? { root, name: container.name } : { root, service: name });
+    return this.#context.explain(
+      session,
+      listing,
+      container ? { root, name: container.name } : { root, service: name },
+    );
   }
 }

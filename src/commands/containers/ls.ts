@@ -99,7 +99,8 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     { root, service }: RegistryQuery,
     isAll: boolean,
   ): Promise<ExplainedListing | undefined> {
-    const container = service === undefined ? undefined : await findSelectedContainer(service, ofService, this.findOwnName);
+    const container =
+      service === undefined ? undefined : await findSelectedContainer(service, ofService, this.findOwnName);
     if (!container) return undefined;
     const listing = await readListing(session, { root }, Promise.resolve(ofService.view), this.output);
     const registrations = selectRecordsOf(container, listing.registrations);

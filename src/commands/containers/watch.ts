@@ -61,7 +61,11 @@ export default class ContainersWatch extends RegistryCommand<Streamed> {
   async #findContainer(query: RegistryQuery): Promise<ContainerSummary | undefined> {
     if (query.service === undefined) return undefined;
     const view = this.engineView();
-    const container = await findSelectedContainer(query.service, { view: await view, registrations: [] }, this.findOwnName);
+    const container = await findSelectedContainer(
+      query.service,
+      { view: await view, registrations: [] },
+      this.findOwnName,
+    );
     if (!container) return undefined;
     const { registrations } = await this.sessions.run((session) => listRegistrations(session, query, view));
     return registrations.length === 0 ? container : undefined;

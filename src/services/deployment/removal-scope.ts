@@ -13,7 +13,14 @@ import {
   RUN_LABEL,
   withNeighbours,
 } from '../registry/index.js';
-import { explainSkip, inspectContainers, inspectNamed, selectMentioned, wasCreatedFor, type ServiceContainers } from './scope.js';
+import {
+  explainSkip,
+  inspectContainers,
+  inspectNamed,
+  selectMentioned,
+  wasCreatedFor,
+  type ServiceContainers,
+} from './scope.js';
 import type { Scope } from '../serving/index.js';
 
 const SWARM_SERVICE_LABEL = 'com.docker.swarm.service.name';

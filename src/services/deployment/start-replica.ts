@@ -2,7 +2,13 @@
 import { hasLostNetwork, isUp, startOnNetwork, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { step } from '../../runtime/step-observer.js';
 import { aliasesOf, asBalancer } from '../balancer/index.js';
-import { defaultNameOf, mayMissStartFiles, missingStartFilesError, RUN_LABEL, SERVICE_LABEL } from '../registry/index.js';
+import {
+  defaultNameOf,
+  mayMissStartFiles,
+  missingStartFilesError,
+  RUN_LABEL,
+  SERVICE_LABEL,
+} from '../registry/index.js';
 import { awaitReturn, classifyReplica } from '../serving/index.js';
 import type { DeploymentContext } from './context.js';
 import { awaitHealthy } from './restart-replica.js';
