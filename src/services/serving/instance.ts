@@ -6,7 +6,7 @@ import {
   type Balancer,
   type ServerState,
 } from '../balancer/index.js';
-import type { ContainerDetails } from '../../engine/index.js';
+import { hasLostNetwork, type ContainerDetails } from '../../engine/index.js';
 import { hasCode, ZkdError } from '../../errors.js';
 import {
   findAgent,
@@ -102,12 +102,14 @@ export async function readVisibleMarks({ engine, session }: ServingContext): Pro
   );
 }
 
+/** A balancer that `cluster down --force` has left without any network serves nothing, like one that is stopped. */
+const isServing = ({ container, creation }: Balancer): boolean =>
+  container.state === 'running' && (container.networks.length > 0 || !hasLostNetwork(container, creation.network));
+
 /** Finds the running balancers of this engine that follow the selected registry and root. */
 export async function findServingBalancers(context: ServingContext): Promise<Balancer[]> {
   const followers = await findRegistryBalancers(context.session, context.engine, context);
-  return followers.filter(
-    ({ creation, container }) => container.state === 'running' && creation.registry.root === context.root,
-  );
+  return followers.filter((balancer) => isServing(balancer) && balancer.creation.registry.root === context.root);
 }
 
 /** Queries the running balancers of the instance's services once. */

@@ -5,7 +5,7 @@
  *   server check    exits 0 while it is well, 1 while it is not (for HEALTHCHECK in exec form)
  *   server unwell   makes it unwell: the file /tmp/unwell; `server well` takes that away
  *
- * GET / and /health answer NAME, or the host's name; GET /slow?ms=N the same after N ms; POST to any path what was sent.
+ * GET / answers NAME, or the host's name; GET /slow?ms=N the same after N ms; POST to any path what was sent.
  *
  * Told to stop it goes on for GRACE_MS (default 3000), new connections included, and lets every connection end with its next answer
  * (`Connection: close`). Then it takes no more, ends connections on which nothing is asked, finishes the others' requests and exits 0.
@@ -150,8 +150,7 @@ static int respond(int fd, const struct request *request, const char *body) {
     if (sscanf(target, "/slow?ms=%d", &slow) == 1 && slow > 0) {
       struct timespec pause = {.tv_sec = slow / 1000, .tv_nsec = slow % 1000 * 1000000L};
       nanosleep(&pause, NULL);
-    } else if (strcmp(target, "/") != 0 && strncmp(target, "/?", 2) != 0 && strncmp(target, "/slow", 5) != 0 &&
-               strcmp(target, "/health") != 0) {
+    } else if (strcmp(target, "/") != 0 && strncmp(target, "/?", 2) != 0 && strncmp(target, "/slow", 5) != 0) {
       status = "404 Not Found";
     }
     length = (size_t)snprintf(text, sizeof text, "%s\n", name);
