@@ -234,8 +234,8 @@ function formatFirstFlag(command: ZkdCommandLine, names: readonly string[], flag
 /** Returns the arguments that name the ensemble of a `cluster` command. */
 function nameFor({ topic, flags, args, namePosition }: ZkdCommandLine, target: TargetFlags): string[] {
   if (!flags.includes('cluster') || args.includes('--cluster')) return [];
-  // A suggested `lb rm` has the name of a container, which is unique on its engine.
-  if (topic === 'lb') return [];
+  // A suggested `lb rm` has the name of a container, which only the name of an ensemble can give another meaning.
+  if (topic === 'lb') return target['cluster'] ? ['--cluster', target['cluster']] : [];
   // Servers that were selected by address may belong to any ensemble, or to none that zkd manages.
   const name = target['cluster'] ?? (selectsServers(target) ? 'NAME' : undefined);
   if (!name) return [];

@@ -3,7 +3,13 @@ import { locateEnsembles } from '../../cluster/index.js';
 import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
 import { ignoreError, markHandled } from '../../runtime/ignore-error.js';
-import { hasKnownServers, viewEngine, type EngineView, type SelectedRegistry } from '../../services/registry/index.js';
+import {
+  hasDefaultName,
+  hasKnownServers,
+  viewEngine,
+  type EngineView,
+  type SelectedRegistry,
+} from '../../services/registry/index.js';
 import {
   findLabelledReplicas,
   findReplicas,
@@ -59,9 +65,18 @@ export class ReplicaFinder {
     const replicas = await this.#find(viewing);
     if (replicas.containers.length === 0) throw noReplicasError(replicas, await viewing);
     const { service, otherOwner } = replicas;
-    if (otherOwner !== undefined) this.#context.output.printWarning(`${this.#query.name} belongs to ${otherOwner}`);
+    if (otherOwner !== undefined) this.#checkOtherOwner(replicas.containers, otherOwner);
     this.#isService = service !== null;
     return replicas;
+  }
+
+  /** Every ensemble calls its replicas by the same default names, so such a name selects no other ensemble's. */
+  #checkOtherOwner(containers: readonly ContainerSummary[], owner: string): void {
+    const { name } = this.#query;
+    const finding = `${name} belongs to ${owner}`;
+    const replica = containers.find((container) => container.name === name && hasDefaultName(container));
+    if (!replica || !this.#context.runsCommand) return this.#context.output.printWarning(finding);
+    throw new ZkdError('not-found', finding, { suggestions: [adviseOnId(replica)], details: { container: name } });
   }
 
   /** Returns the present containers. A name that has meant a service never starts to mean a container. */
@@ -136,15 +151,16 @@ export class ReplicaFinder {
   }
 }
 
+const adviseOnId = ({ id }: ContainerSummary): string =>
+  `To run the command in that container, use its id: ${id.slice(0, MIN_ID_LENGTH)}`;
+
 /** The error has the exit code of the outage. */
-function unprovenChoiceError({ id, name }: ContainerSummary, outage: unknown): unknown {
+function unprovenChoiceError(container: ContainerSummary, outage: unknown): unknown {
+  const { name } = container;
   if (!(outage instanceof ZkdError)) return outage;
   const finding = `It is unknown whether "${name}" is a service, and no label links the container "${name}" to this ZooKeeper`;
   return outage.with({
     message: `${finding}\n  ${outage.message}`,
-    suggestions: [
-      `To run the command in that container, use its id: ${id.slice(0, MIN_ID_LENGTH)}`,
-      ...outage.suggestions,
-    ],
+    suggestions: [adviseOnId(container), ...outage.suggestions],
   });
 }

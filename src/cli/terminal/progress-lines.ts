@@ -58,7 +58,7 @@ const formatDetails = ({ elapsedMs, note }: LoggedStep): string =>
   `(${formatDurationMs(elapsedMs)})${note ? `: ${note}` : ''}`;
 
 /** The verbs that double their last letter before "ing". */
-const DOUBLING_VERBS = ['cut', 'get', 'run', 'set', 'stop'];
+const DOUBLING_VERBS = ['cut', 'get', 'put', 'run', 'set', 'stop'];
 
 /** Turns the imperative at the start of a step into its "-ing" form: `create network` becomes `creating network`. */
 function asActivity(step: string): string {

@@ -6,7 +6,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { findStoppedContainers } from '../../servers/access/index.js';
 import { locateServers, ownershipOf, type RegistryIdentity, type SelectedRegistry } from '../registry/index.js';
 import { readClaim } from './claim.js';
-import { defaultNameOf } from './model/names.js';
+import { containerNameOf, defaultNameOf } from './model/names.js';
 import { describeRegistry, identityOf } from './model/settings.js';
 import { findBalancers, type Balancer } from './observe.js';
 import { balancerNotFoundError } from './remove.js';
@@ -31,7 +31,7 @@ interface NoBalancer {
 
 /**
  * Finds a balancer by container name, or else by service within the scope. A default name means the ensemble's own
- * balancer first. Rejects with `usage` if the service has several.
+ * balancer, and never that of another managed ensemble. Rejects with `usage` if the service has several.
  */
 export async function chooseBalancer(
   engine: Engine,
@@ -42,15 +42,23 @@ export async function chooseBalancer(
   const isOwnFallback = ({ name, creation }: Balancer): boolean =>
     creation.registry.cluster === scope.cluster && defaultNameOf(name, creation) === nameOrService;
   const named = balancers.find(isOwnFallback) ?? balancers.find(({ name }) => name === nameOrService);
-  if (named) return { balancer: named };
+  if (named) {
+    const isSpared = hasSharedName(named, scope) && (await selectInScope(engine, [named], scope)).length === 0;
+    return isSpared ? describeSpared(nameOrService, named.creation.service, [named], scope) : { balancer: named };
+  }
   const ofService = balancers.filter(({ creation }) => creation.service === nameOrService);
   if (ofService.length === 0) return { error: await balancerNotFoundError(engine, nameOrService) };
   const [first, ...others] = await selectInScope(engine, ofService, scope);
-  if (!first) return describeSpared(nameOrService, ofService, scope);
+  if (!first) return describeSpared(nameOrService, nameOrService, ofService, scope);
   if (others.length === 0) return { balancer: first };
   const names = [first, ...others].map(({ name }) => name);
   const message = `Service "${nameOrService}" has several balancers; specify one of them: ${names.join(', ')}`;
   throw new ZkdError('usage', message, { details: { balancers: names } });
+}
+
+/** Whether the selected ensemble would call its own balancer by the same name. */
+function hasSharedName({ name, creation }: Balancer, { cluster }: RemovalScope): boolean {
+  return cluster !== undefined && creation.registry.cluster !== null && name === containerNameOf(creation.service);
 }
 
 async function selectInScope(engine: Engine, balancers: Balancer[], scope: RemovalScope): Promise<Balancer[]> {
@@ -98,6 +106,7 @@ async function existsOnEngine(engine: Engine, { cluster, unmanaged, connect }: R
 }
 
 function describeSpared(
+  argument: string,
   service: string,
   spared: readonly Balancer[],
   { cluster, isOnlyGuard }: RemovalScope,
@@ -111,8 +120,11 @@ function describeSpared(
   const owners = spared.map(({ name, creation }) => `"${name}" belongs to ${describeRegistry(creation.registry)}`);
   const message = `Service "${service}" has no balancer for ${selection}: ${owners.join(', ')}`;
   const error = new ZkdError('not-found', message, {
-    suggestions: [cmd`zkd lb ls`, "To remove the balancer of another ZooKeeper, pass its container's name"],
-    details: { balancer: service, balancers: spared.map(({ name }) => name), skipped },
+    suggestions: [
+      cmd`zkd lb ls`,
+      "To remove the balancer of another ZooKeeper, pass its container's name, and its ensemble in --cluster",
+    ],
+    details: { balancer: argument, balancers: spared.map(({ name }) => name), skipped },
   });
   return { error, skipped };
 }

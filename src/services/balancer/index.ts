@@ -7,7 +7,7 @@ export { reconcileBalancers, type ReconcileLog } from './reconcile.js';
 export { aliasesOf, DEFAULT_IMAGE, parseContainerName } from './model/names.js';
 export { asBalancer, findBalancers, findEnsembleBalancers, type Balancer } from './observe.js';
 export { waitForHaproxy } from './wait-for-haproxy.js';
-export { planRemoval, selectBalancers } from './remove.js';
+export { planRemoval, removalCommand, selectBalancers } from './remove.js';
 export {
   MAX_SLOTS,
   MODES,

@@ -2,7 +2,7 @@
 import { isUp, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { cmd, type Advice } from '../../runtime/text/suggestion.js';
 import { defaultNameOf } from './model/names.js';
 import { findSuccessor, newerBalancerError, type Balancer } from './observe.js';
 
@@ -49,4 +49,10 @@ export async function planRemoval(
       if (successor) await engine.removeContainer(successor.container.id, { force: true, anonymousVolumes: true });
     },
   };
+}
+
+/** Returns the command that removes this balancer, whichever ensemble the user's variables select. */
+export function removalCommand({ name, creation: { registry } }: Balancer): Advice {
+  const owner = registry.cluster === null ? [] : ['--cluster', registry.cluster];
+  return cmd`zkd lb rm ${name} --force ${owner}`;
 }

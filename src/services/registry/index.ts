@@ -102,7 +102,14 @@ export { checkNetwork, imageRequest, planContainers, type RunContext, type RunPr
 export { awaitNameHolder, type FailedContainer, type RunResult } from './run/apply-run.js';
 export { mayMissStartFiles, missingStartFilesError, type StartFile, type StartFileWriter } from './run/start-files.js';
 export { writableSources } from './run/writable-sources.js';
-export { defaultNameOf, fallbackName, findOwnName, hasFallbackName, renameReplica } from './records/fallback-names.js';
+export {
+  defaultNameOf,
+  fallbackName,
+  findOwnName,
+  hasDefaultName,
+  hasFallbackName,
+  renameReplica,
+} from './records/fallback-names.js';
 export {
   checkRun,
   containerNames,

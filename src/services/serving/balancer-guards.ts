@@ -7,6 +7,7 @@ import {
   findBalancers,
   findRegistryBalancers,
   readServerState,
+  removalCommand,
   selectFailing,
   type Balancer,
   type ServerState,
@@ -77,9 +78,11 @@ export async function findInheritedBalancers(next: Instance, context: ServingCon
   return others.filter((_, index) => states[index]?.state === 'up' || states[index]?.state === 'down');
 }
 
-export function adviseOnInherited({ name, creation: { registry } }: Balancer): Suggestion {
+export function adviseOnInherited(balancer: Balancer): Suggestion {
+  const { name, creation } = balancer;
+  const { registry } = creation;
   const followed = `${describeRegistry(registry)}, ${registry.root}`;
-  const removal = cmd`zkd lb rm ${name} --force`;
+  const removal = removalCommand(balancer);
   return advice`Balancer "${name}" follows another registry (${followed}). Run an agent for that registry, or remove the balancer and create it again: ${removal}`;
 }
 

@@ -129,7 +129,7 @@ describe('containers rm', () => {
     world.engine.addImage('haproxy:2.6');
     new FakeHaproxy(world.engine);
     for (const line of ['web', 'blog', 'web --name special --root /special']) await succeed(`lb:up ${line}`);
-    expect((await zkd('containers:rm web --force')).stderr).toContain('zkd lb rm zkd-lb-web --force');
+    expect((await zkd('containers:rm web --force')).stderr).toContain('zkd lb rm --cluster zk zkd-lb-web --force');
     expect(await zkd('containers:rm web')).toMatchObject({ exitCode: 3, stderr: containing('--missing-ok') });
     expect(await remove('web --missing-ok')).toMatchObject({
       changed: false,

@@ -326,7 +326,7 @@ describe('containers run', () => {
     [['--pull', 'sometimes', 'web:1'], '--pull'],
     [['--timeout', '0s', 'web:1'], 'Timeout'],
     [['web:1', '--'], 'A command is missing after "--"'],
-    [['web:1', 'more', '--wait'], 'more'],
+    [['web:1', '--wait', 'more'], 'more'],
     [['Not An Image'], 'Image "Not An Image" is not valid'],
     [[], 'IMAGE'],
     [['--connect', 'a:1', '--cluster', 'zk', 'web:1'], '--connect cannot be used with --cluster'],

@@ -14,6 +14,12 @@ export const fallbackName = (cluster: string, defaultName: string): string => `$
 export const isInSeries = (name: string, series: string): boolean =>
   name.startsWith(series) && /^-\d+(\.next)?$/.test(name.slice(series.length));
 
+/** Whether the container is a replica of a managed ensemble, and has the name that any ensemble's would get. */
+export function hasDefaultName({ name, labels }: Labelled): boolean {
+  const service = labels[SERVICE_LABEL.service];
+  return APP_LABEL.cluster in labels && service !== undefined && isInSeries(name, service);
+}
+
 /** Returns the name that a replica would have without the fallback, or undefined for any other container. */
 export function defaultNameOf({ name, labels }: Labelled): string | undefined {
   const { [APP_LABEL.cluster]: cluster, [SERVICE_LABEL.service]: service } = labels;

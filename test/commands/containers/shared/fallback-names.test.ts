@@ -26,6 +26,16 @@ describe('replicas', () => {
     expect(aliasesOf('b-web-2')).toEqual(['web-2']);
   });
 
+  it('of another ensemble are not selected by their default names', async () => {
+    await world.a.succeed(RUN);
+    await world.b.succeed(RUN);
+    await world.b.succeed('containers:rm web-1 --force');
+    await world.b.succeed('containers:rm web-1 --force');
+    expect(await world.listNames()).toEqual(['b-web-2', 'web-1', 'web-2']);
+    const { exitCode, stderr } = await world.b.run('containers:exec web-1 -- true');
+    expect([exitCode, stderr]).toEqual([3, expect.stringContaining('web-1 belongs to ensemble "a"')]);
+  });
+
   it('get other names if another job takes the default ones after the plan was made', async () => {
     await world.b.succeed(
       RUN,
@@ -128,6 +138,17 @@ describe('a balancer', () => {
     await world.a.succeed('lb:rm zkd-lb-web --force');
     expect(await world.a.run('lb:rm zkd-lb-web --force')).toMatchObject({ exitCode: 3 });
     expect(await world.listNames()).toEqual(['b-zkd-lb-web']);
+  });
+
+  it("spares another ensemble's balancer with the default name, also when the clean-up is repeated", async () => {
+    await world.a.succeed('lb:up web');
+    await world.b.succeed('lb:up web');
+    await world.b.succeed('lb:rm zkd-lb-web --force');
+    await world.b.succeed('lb:rm zkd-lb-web --force --missing-ok');
+    const { exitCode, stderr } = await world.b.run('lb:rm zkd-lb-web --force');
+    expect({ exitCode, names: await world.listNames() }).toEqual({ exitCode: 3, names: ['zkd-lb-web'] });
+    expect(stderr).toContain('belongs to ensemble "a"');
+    await world.b.succeed('lb:rm zkd-lb-web --force --cluster a');
   });
 
   it.each(['--name zkd-lb-web', '--network zkd-a'])('gets no other name with %s', async (flag) => {
