@@ -61,6 +61,8 @@ export default defineConfig({
   // `zookeeper` is an optional client that is compiled on installation. oclif loads `typescript` only to run sources,
   // which the build never does.
   external: ['zookeeper', 'typescript'],
+  // The main file of jsonc-parser loads its parts in a way that a bundler cannot follow.
+  resolve: { alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' } },
   plugins: [programsAsText, withoutUnused, asCommonJs],
   // The re-exports of the index files form a cycle, so rolldown skips one of its optimizations and would warn in every
   // build. `bin/lib/bundle.js` groups the files that matter for the startup.

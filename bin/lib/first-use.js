@@ -1,5 +1,5 @@
 // A plugin for the bundler. It delays modules that every command imports, but few call, until their first use.
-import { basename, posix } from 'node:path';
+import { parse, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** Node's modules that take milliseconds to load. Only the imports of zkd, oclif and docker-modem are delayed. */
@@ -16,6 +16,8 @@ const NODE_MODULES = [
 ];
 /** Libraries that oclif needs only for help texts, for plugins, or without a manifest. */
 const OCLIF_LIBRARIES = ['ansi-escapes', 'ejs', 'lilconfig', 'minimatch', 'tinyglobby'];
+/** Libraries that zkd needs only to read a user's file. */
+const FILE_LIBRARIES = ['@exodus/bytes/encoding-lite.js', 'jsonc-parser'];
 /** The table of commands, which zkd needs only to print a suggestion. */
 const COMMAND_TABLE = './commands.json';
 
@@ -39,10 +41,10 @@ const UNUSED_IMPORT = /^require\("(\.[^"]+)"\);$/gm;
 
 const STUB_PREFIX = '\0first-use:';
 const matchAny = (ids) => new RegExp(`^(${ids.join('|')})$`);
-const fileOf = (id) => `library-${basename(id, '.json')}.js`;
+const fileOf = (id) => `library-${parse(id).name}.js`;
 
 function isDelayed(id, importer) {
-  if (importer.endsWith('.ts')) return NODE_MODULES.includes(id) || id === COMMAND_TABLE;
+  if (importer.endsWith('.ts')) return [...NODE_MODULES, ...FILE_LIBRARIES, COMMAND_TABLE].includes(id);
   return /node_modules[\\/](@oclif[\\/]core|docker-modem)[\\/]/.test(importer);
 }
 
@@ -74,7 +76,9 @@ export const loadAtFirstUse = {
   name: 'load-at-first-use',
   renderChunk: (code, { fileName }, _, { chunks }) => delayOwnFiles(code, fileName, chunks),
   resolveId: {
-    filter: { id: [matchAny([...NODE_MODULES, ...OCLIF_LIBRARIES, COMMAND_TABLE]), /^\.\/library-/] },
+    filter: {
+      id: [matchAny([...NODE_MODULES, ...OCLIF_LIBRARIES, ...FILE_LIBRARIES, COMMAND_TABLE]), /^\.\/library-/],
+    },
     async handler(id, importer = '', { kind }) {
       if (importer.startsWith(STUB_PREFIX)) return { id, external: true };
       if (!isDelayed(id, importer)) return undefined;

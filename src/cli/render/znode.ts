@@ -112,19 +112,3 @@ export function listPaths(paths: readonly string[], count: number = paths.length
   const more = count > MAX_LISTED_PATHS ? `, and ${count - MAX_LISTED_PATHS} more` : '';
   return `${paths.slice(0, MAX_LISTED_PATHS).join(', ')}${more}`;
 }
-
-/** Shows the lines from the first difference to the last: the old ones with `-`, then the new ones with `+`. */
-export function renderTextChange(before: string, after: string, style: Style): string[] {
-  const oldLines = before.split('\n');
-  const newLines = after.split('\n');
-  const shared = Math.min(oldLines.length, newLines.length);
-  let head = 0;
-  while (head < shared && oldLines[head] === newLines[head]) head += 1;
-  let tail = 0;
-  while (head + tail < shared && oldLines.at(-1 - tail) === newLines.at(-1 - tail)) tail += 1;
-  return [
-    style.faint(`@@ line ${head + 1}`),
-    ...oldLines.slice(head, oldLines.length - tail).map((line) => style.bad(`- ${line}`)),
-    ...newLines.slice(head, newLines.length - tail).map((line) => style.good(`+ ${line}`)),
-  ];
-}

@@ -4,6 +4,7 @@ import { ZkdError } from '../../errors.js';
 import type { InputChunks } from '../../runtime/streams/open-input.js';
 
 const LINE_FEED = 0x0a;
+const COMMENT = /^\s*#/;
 
 /** Yields the complete lines of each chunk together, undecoded. The last line needs no line end. */
 export async function* readLineBatches(input: InputChunks): AsyncGenerator<Buffer[], void, undefined> {
@@ -25,10 +26,11 @@ export async function* readLineBatches(input: InputChunks): AsyncGenerator<Buffe
 
 /** Decodes a line without a byte order mark and a carriage return. Other encodings would write damaged data. */
 export function decodeLine(bytes: Buffer): string {
-  if (!isUtf8(bytes) || bytes.includes(0)) {
+  const text = bytes.toString().replace(/^\uFEFF|\r$/g, '');
+  if (!COMMENT.test(text) && (!isUtf8(bytes) || bytes.includes(0))) {
     throw new ZkdError('usage', 'The line is not text in UTF-8', {
       suggestions: ['Save the script as UTF-8. To write binary data: set PATH --file FILE'],
     });
   }
-  return bytes.toString().replace(/^\uFEFF|\r$/g, '');
+  return text;
 }

@@ -12,7 +12,8 @@ import { ZkdError } from '../../errors.js';
 import type { AccessSettings } from '../../servers/remotes/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
-import { decodeLines } from '../../runtime/text/decode-text.js';
+import { decodeText, splitLines } from '../../runtime/text/decode-text.js';
+import { checkEncoding } from '../../runtime/text/encoding-problems.js';
 import { kerberosCredential, type TlsOptions } from '../../zookeeper/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { ClientConfigSource, Warn } from './client-config.js';
@@ -137,7 +138,7 @@ async function readPassphrases({ files, passphraseVariable }: TlsSource, env: No
   const file = files['tls-passphrase-file'];
   if (file !== undefined) return readPassphraseFile(file);
   const fromVariable = passphraseVariable && env[passphraseVariable];
-  return decodeLines(Buffer.from(fromVariable ?? ''), 'The passphrase').filter(Boolean);
+  return splitLines(fromVariable?.replace(/^\uFEFF/, '') ?? '').filter(Boolean);
 }
 
 async function readStorePassword(store: StoreSettings | undefined): Promise<string[]> {
@@ -147,5 +148,7 @@ async function readStorePassword(store: StoreSettings | undefined): Promise<stri
 
 async function readPassphraseFile(file: string): Promise<string[]> {
   const bytes = await readFileAtMost(file, { label: 'The passphrase', maxKilobytes: 64 });
-  return decodeLines(bytes, `File ${JSON.stringify(file)}`).filter(Boolean);
+  const lines = splitLines(decodeText(bytes));
+  for (const [index, line] of lines.entries()) checkEncoding(line, file, index + 1);
+  return lines.filter(Boolean);
 }

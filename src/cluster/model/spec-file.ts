@@ -7,7 +7,8 @@ import { dirname } from 'node:path';
 import type * as Yaml from 'yaml';
 import { InvalidValueError, messageOf, type ZkdError } from '../../errors.js';
 import { manualPage } from '../../runtime/manual.js';
-import { decodeText, splitLines, NOT_UTF8_MESSAGE } from '../../runtime/text/decode-text.js';
+import { decodeText, splitLines } from '../../runtime/text/decode-text.js';
+import { findEncodingProblem } from '../../runtime/text/encoding-problems.js';
 import { readAtMost, readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import {
   checkStructure,
@@ -40,9 +41,7 @@ export async function readSpecFile(
   const limit = { label: path === '-' ? 'Standard input' : `File ${JSON.stringify(path)}`, maxKilobytes: 64 };
   const bytes = await (path === '-' ? readAtMost(stdin, limit) : readFileAtMost(path, limit));
   const source = path === '-' ? 'standard input' : path;
-  const text = decodeText(bytes);
-  if (text === undefined) throw invalidFileError(source, [NOT_UTF8_MESSAGE]);
-  const spec = await parseSpecFile(text, source);
+  const spec = await parseSpecFile(decodeText(bytes), source);
   return { ...spec, settings: withAbsoluteHostPaths(spec.settings, dirname(path)) };
 }
 
@@ -157,7 +156,10 @@ function readFields(fields: unknown, report: ReportProblem): SpecFile {
     else if (key) settings[key] = readValue<unknown>([field], value, SETTINGS[key], report);
     // Fields whose names start with `x-` are for other tools, or hold anchors, as in compose files.
     else if (!field.startsWith('x-'))
-      report([field], `"${field}" is not a known field: use name, ${[...keys.keys()].join(', ')}`);
+      report(
+        [field],
+        findEncodingProblem(field) ?? `"${field}" is not a known field: use name, ${[...keys.keys()].join(', ')}`,
+      );
   }
   return { ...(name !== undefined && { name }), settings };
 }
@@ -178,6 +180,11 @@ function readValue<T>(path: string[], value: unknown, kind: ValueKind<T>, report
   const field = `"${path.join('.')}"`;
   if (typeof value !== 'string') {
     report(path, `${field}: use ${kind.allowed}`);
+    return undefined;
+  }
+  const encodingProblem = findEncodingProblem(field) ?? findEncodingProblem(value);
+  if (encodingProblem) {
+    report(path, encodingProblem);
     return undefined;
   }
   try {

@@ -8,6 +8,7 @@ interface ZooCfgEntry {
   readonly line: number;
   readonly name: string;
   readonly value: string;
+  readonly encodingProblem?: string;
 }
 
 export interface ZooCfgSettings {
@@ -27,13 +28,17 @@ export function toZooCfgSettings(
   const skipped = new Map<string, readonly string[]>();
   const activated: string[] = [];
   let tickTimeMs: number | undefined;
-  for (const { line, name, value } of new Map(entries.map((entry) => [entry.name, entry])).values()) {
+  for (const { line, name, value, encodingProblem } of new Map(entries.map((entry) => [entry.name, entry])).values()) {
     if (!isSettingName(name)) {
       // Such a line may be a part of a private key, so it is not quoted.
-      report(line, 'this does not start with the name of a setting');
+      report(line, encodingProblem ?? 'this does not start with the name of a setting');
       continue;
     }
     const alternative = findAlternative(name);
+    if (encodingProblem && (alternative === undefined || name === 'tickTime')) {
+      report(line, encodingProblem);
+      continue;
+    }
     // ZooKeeper puts "zookeeper." before each key that it does not know, so nothing reads the resulting property.
     if (alternative === undefined && isJavaProperty(name) && value.trim() !== '') activated.push(name);
     try {

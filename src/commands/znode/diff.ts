@@ -92,7 +92,7 @@ An argument that starts with a slash is a znode. For a file with an absolute pat
     options: { ephemerals: boolean; signal: AbortSignal },
   ): Promise<AsyncGenerator<TreeRecord, void, undefined>> {
     if ('path' in side) return readTree(session, side.path, options);
-    const { records } = await readExport(await openInput(side.file, this.context.stdin));
+    const { records } = await readExport(await openInput(side.file, this.context.stdin), options.signal);
     return options.ephemerals ? records : withoutEphemerals(records);
   }
 }

@@ -4,7 +4,7 @@ import { pathArgument } from '../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { rejectOnWindows } from '../../cli/native-windows.js';
 import { describeRisk } from '../../cli/render/risks.js';
-import { renderTextChange } from '../../cli/render/znode.js';
+import { renderTextChange } from '../../cli/render/text-change.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { runChild } from '../../runtime/process/run-child.js';
 import { cmd } from '../../runtime/text/suggestion.js';

@@ -61,7 +61,7 @@ export async function planBackup(options: BackupOptions, context: BackupContext)
   const name = isUnconfirmed ? unconfirmedBackupName(series, startedAt) : backupName(series, startedAt);
   const file = options.file === undefined ? resolve(folder ?? '.', name) : options.file;
   if (file !== null && isUnconfirmed) await rejectExistingFile(file);
-  const replaced = file !== null && expected ? await findBackupToSetAside(file, expected) : undefined;
+  const replaced = file !== null && expected ? await findBackupToSetAside(file, expected, context.signal) : undefined;
   const setAside = replaced ? [replaced] : [];
   const hasLimit = file !== null && keep !== undefined && !isUnconfirmed;
   return {
@@ -75,7 +75,7 @@ export async function planBackup(options: BackupOptions, context: BackupContext)
     },
     async apply() {
       if (folder !== undefined) await createFolder(folder);
-      if (file !== null && replaced) await setBackupAside(file, replaced.file);
+      if (file !== null && replaced) await setBackupAside(file, replaced.file, context.signal);
       const { sizeBytes, backup } = await writeBackup(file, createdAt, prepared, context);
       const isLoaded = backup.znodes !== null;
       const { removed, kept, suspectedLoss } = hasLimit

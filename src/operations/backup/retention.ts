@@ -7,6 +7,7 @@ import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { messageOf, ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { untilAborted } from '../../runtime/streams/until-aborted.js';
 import { isNewBeginning } from '../../zookeeper/files/index.js';
 import { epochOf } from '../../zookeeper/index.js';
 import { backupName, writeBackupFile } from './backup-file.js';
@@ -206,10 +207,10 @@ class ManifestCache {
   ) {}
 
   async read(name: string): Promise<BackupManifest | Error> {
-    this.signal.throwIfAborted();
     const result =
       this.#results.get(name) ??
-      (await readBackup(join(this.folder, name)).catch((error: unknown) => new Error(messageOf(error))));
+      (await readBackup(join(this.folder, name), this.signal).catch((error: unknown) => new Error(messageOf(error))));
+    this.signal.throwIfAborted();
     this.#results.set(name, result);
     return result;
   }
@@ -219,11 +220,16 @@ class ManifestCache {
  * Returns the name under which the backup in `file` must be kept before `backup` replaces it. That is necessary if it
  * was made before a loss that is not accepted yet.
  */
-export async function findBackupToSetAside(file: string, backup: BackupManifest): Promise<KeptBackup | undefined> {
+export async function findBackupToSetAside(
+  file: string,
+  backup: BackupManifest,
+  signal: AbortSignal,
+): Promise<KeptBackup | undefined> {
   if (!backup.unacceptedLoss) return undefined;
   const stats = await stat(file).catch(ignoreError('The backup file may not exist yet'));
   if (!stats?.isFile()) return undefined;
-  const existing = await readBackup(file).catch(ignoreError('A file that is not a backup is replaced'));
+  const existing = await readBackup(file, signal).catch(ignoreError('A file that is not a backup is replaced'));
+  signal.throwIfAborted();
   if (existing?.cluster !== backup.cluster || !hasNewLoss(existing, backup)) return undefined;
   const name = backupName(`${backup.cluster}-before-loss`, new Date(existing.createdAt));
   if (name === basename(file))
@@ -232,11 +238,12 @@ export async function findBackupToSetAside(file: string, backup: BackupManifest)
 }
 
 /** Copies the backup in `file` to another name in the same folder. */
-export async function setBackupAside(file: string, name: string): Promise<void> {
+export async function setBackupAside(file: string, name: string, signal: AbortSignal): Promise<void> {
   const target = join(dirname(file), name);
   try {
-    await writeBackupFile(target, createReadStream(file));
+    await writeBackupFile(target, untilAborted(createReadStream(file), signal));
   } catch (cause) {
+    signal.throwIfAborted();
     const message = `Backup "${file}" was made before the ensemble lost writes, and cannot be kept as "${target}"`;
     throw new ZkdError('failure', `${message}: ${messageOf(cause)}`, { cause, details: { file } });
   }

@@ -1,9 +1,9 @@
 /** The mark of a process tree. It starts with the id of the zkd process that has started the tree's command. */
-import { createUuid } from '../random-uuid.js';
+import { randomUUID } from 'node:crypto';
 import { procTable } from './proc-table.js';
 import { hasProc } from './process-table.js';
 
-export const createMark = (): string => `${process.pid}.${createUuid()}`;
+export const createMark = (): string => `${process.pid}.${randomUUID()}`;
 
 /**
  * Whether a process is known to be a daemon of a command that zkd runs: its session was started by a process of that

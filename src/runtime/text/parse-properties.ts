@@ -1,9 +1,12 @@
 /** Reads a `.properties` file by the rules of `java.util.Properties`, with Spring's `#---` between documents. Pure. */
+import { findEncodingProblem } from './encoding-problems.js';
 
 export interface Assignment {
   readonly line: number;
   readonly name: string;
   readonly value: string;
+  /** Set if the key or the value was saved in another encoding. That matters only to a caller that uses the key. */
+  readonly encodingProblem?: string;
 }
 
 export type ReportProblem = (line: number, problem: string) => void;
@@ -43,7 +46,7 @@ export function parseProperties(lines: readonly string[], report: ReportProblem)
 function parseAssignment(text: string, line: number, report: ReportProblem): Assignment | undefined {
   const [head = '', name = ''] = NAME_AND_SEPARATOR.exec(text) ?? [];
   if (OTHER_SYNTAX.test(text) || LOOKALIKE_SEPARATOR.test(name) || name.length >= MAX_NAME_LENGTH) {
-    report(line, 'this is neither KEY=VALUE nor a comment');
+    report(line, findEncodingProblem(text) ?? 'this is neither KEY=VALUE nor a comment');
     return undefined;
   }
   if (name.endsWith('[]')) {
@@ -52,7 +55,8 @@ function parseAssignment(text: string, line: number, report: ReportProblem): Ass
   }
   const decode = (escaped: string): string =>
     unescape(escaped, () => report(line, String.raw`\u must be followed by four hex digits; write a backslash as \\`));
-  return { line, name: decode(name), value: decode(text.slice(head.length)) };
+  const value = decode(text.slice(head.length));
+  return { line, name: decode(name), value, encodingProblem: findEncodingProblem(text) };
 }
 
 function isContinued(text: string): boolean {

@@ -4,6 +4,7 @@
  */
 import type * as Yaml from 'yaml';
 import { ZkdError } from '../../errors.js';
+import { ZERO_BYTE_PROBLEM } from './encoding-problems.js';
 
 const MAX_DEPTH = 100;
 /** The alias limit. The library searches all anchors for each alias, so its time grows quadratically. */
@@ -111,6 +112,7 @@ export const NO_SPACE_AFTER_DASH = 'this is text, not a list: add a space after 
 
 /** Mistakes that are hard to see, and that the YAML library describes badly or not at all. */
 const COMMON_MISTAKES: readonly (readonly [RegExp, string])[] = [
+  [/\0/, ZERO_BYTE_PROBLEM],
   [/^(<{7}|={7}|>{7})( |$)/, 'this line is a git conflict marker: choose one of the versions'],
   [/^\s*(```|~~~)/, 'this line is Markdown, not YAML: remove it'],
   [/^ *[\t\u00a0]/, 'it is indented with a tab or a non-breaking space: use normal spaces'],

@@ -1,6 +1,7 @@
 /** Helpers for the implementations of {@link ServerAccess.streamLog}. */
-import { StringDecoder } from 'node:string_decoder';
 import type { LogLine } from '../../engine/index.js';
+import { splitIntoLines } from '../../runtime/streams/line-batches.js';
+import { decodeChunks } from '../../runtime/text/decode-text.js';
 import { LogPosition } from '../../runtime/text/log-position.js';
 import type { LogCursor, LogStream } from './server-access.js';
 import { Unavailable } from './unavailable.js';
@@ -23,16 +24,8 @@ export async function collectLog(stream: LogStream): Promise<LogLine[] | Unavail
   return lines;
 }
 
-/** Yields the lines of UTF-8 text, without their line ends. */
+/** Yields the lines of a log, without their line ends. */
 export async function* decodeLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void, undefined> {
-  const decoder = new StringDecoder();
-  let rest = '';
-  for await (const chunk of chunks) {
-    const lines = (rest + decoder.write(chunk)).split(/\r?\n/);
-    const last = lines.pop() ?? '';
-    yield* lines;
-    rest = last.length > MAX_LINE_LENGTH ? '' : last;
-    if (rest !== last) yield last;
-  }
-  if (rest !== '') yield rest;
+  const options = { maxLength: MAX_LINE_LENGTH, keepsCarriageReturns: true };
+  for await (const lines of splitIntoLines(decodeChunks(chunks), options)) yield* lines;
 }

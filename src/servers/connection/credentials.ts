@@ -1,7 +1,8 @@
 /** Reads the credentials of sessions. */
 import { ZkdError } from '../../errors.js';
 import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
-import { decodeLines, decodeText, splitLines } from '../../runtime/text/decode-text.js';
+import { decodeText, splitLines } from '../../runtime/text/decode-text.js';
+import { checkEncoding } from '../../runtime/text/encoding-problems.js';
 import { kerberosCredential, type Credential } from '../../zookeeper/index.js';
 import type { LoginFileOptions } from './java-files/read-login.js';
 
@@ -61,13 +62,13 @@ const isOwnFormat = (text: string): boolean =>
 export async function readCredentials(path: string, options: LoginFileOptions): Promise<Credentials> {
   const bytes = await readFileAtMost(path, { label: 'The credentials', maxKilobytes: 64 });
   const text = decodeText(bytes);
-  if (text === undefined || !isOwnFormat(text)) {
+  if (!isOwnFormat(text)) {
     const { readJavaLogin } = await import('./java-files/read-login.js');
     const credentials = await readJavaLogin(bytes, path, options);
     if (credentials) return credentials;
   }
-  const source = `File ${JSON.stringify(path)}`;
-  const credentials = parseCredentials(decodeLines(bytes, source).join('\n'), source);
+  for (const line of listLines(text)) checkEncoding(line.text, path, line.number);
+  const credentials = parseCredentials(text, `File ${JSON.stringify(path)}`);
   // /dev/null is the way to turn off the credentials of a remote or a variable.
   if (credentials.length === 0 && path !== '/dev/null') {
     throw new ZkdError('usage', `The credentials file ${JSON.stringify(path)} is empty or has only comments`, {

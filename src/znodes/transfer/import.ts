@@ -23,7 +23,7 @@ export async function planImport(
   target: string | undefined,
   request: WriteRequest,
 ): Promise<ImportPlan> {
-  const { header, records } = await readExport(chunks);
+  const { header, records } = await readExport(chunks, request.signal);
   const { root, parents } = header;
   const stored = await storeRecords(records, request);
   const source: WriteSource = {

@@ -1,8 +1,11 @@
 /** Reads an export from a file or a pipe as a stream, so that memory use does not grow with the file. */
+import type { ZkdError } from '../../errors.js';
 import { detectGzip } from '../../runtime/streams/detect-gzip.js';
+import { splitIntoLines } from '../../runtime/streams/line-batches.js';
 import type { InputChunks } from '../../runtime/streams/open-input.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
-import { detectUtf16 } from '../../runtime/text/decode-text.js';
+import { untilAborted } from '../../runtime/streams/until-aborted.js';
+import { decodeChunks, EncodingError } from '../../runtime/text/decode-text.js';
 import { parentPath } from '../../zookeeper/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { decompressExport } from './compressed-export.js';
@@ -28,9 +31,11 @@ const MAX_LINE_LENGTH = 32 * MIB;
  * Reads the header. Rejects with `usage` if the input is not an export, or has a version that this zkd cannot read. An
  * export that is compressed with gzip is checked to its end first.
  */
-export async function readExport(chunks: InputChunks): Promise<TreeExport> {
-  const { isGzip, bytes } = await detectGzip(chunks);
-  return parseExport(isGzip ? decompressExport(bytes, checkExport) : bytes);
+export async function readExport(chunks: InputChunks, signal?: AbortSignal): Promise<TreeExport> {
+  const { isGzip, bytes } = await detectGzip(untilAborted(chunks, signal));
+  if (!isGzip) return parseExport(bytes);
+  const check = (unpacked: Bytes): Promise<void> => checkExport(untilAborted(unpacked, signal));
+  return parseExport(untilAborted(decompressExport(bytes, check), signal));
 }
 
 async function checkExport(bytes: Bytes): Promise<void> {
@@ -40,7 +45,7 @@ async function checkExport(bytes: Bytes): Promise<void> {
 }
 
 async function parseExport(chunks: Bytes): Promise<TreeExport> {
-  const lines = splitLines(chunks);
+  const lines = readLines(chunks);
   const first = await lines.next();
   if (first.done === true) throw invalidExportError('The export is empty', 1);
   if (mayBeOtherExport(first.value.text)) await rejectOtherExport(first.value.text, lines);
@@ -109,37 +114,26 @@ async function* parseRecords(
 }
 
 /** Yields the non-empty lines. Splitting at LF, CRLF and CR is safe, because JSON strings escape these characters. */
-async function* splitLines(chunks: Bytes): AsyncGenerator<Line, void, undefined> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined;
-  let rest = '';
-  let lineNumber = 0;
-  for await (const chunk of chunks) {
-    decoder ??= new TextDecoder(detectUtf16(chunk) ?? 'utf-8', { fatal: true });
-    let text = decodeChunk(chunk, decoder, lineNumber + 1);
-    // A trailing carriage return may be the first half of a Windows line ending.
-    if (rest.endsWith('\r')) {
-      rest = rest.slice(0, -1);
-      text = `\r${text}`;
+async function* readLines(chunks: Bytes): AsyncGenerator<Line, void, undefined> {
+  // A znode may contain U+FFFD, so only the decoder can tell whether the file is damaged.
+  const batches = splitIntoLines(decodeChunks(chunks, { isStrict: true }), { maxLength: MAX_LINE_LENGTH });
+  let number = 0;
+  try {
+    for await (const batch of batches) {
+      for (const text of batch) {
+        number += 1;
+        if (text.length > MAX_LINE_LENGTH) throw invalidExportError(`Line ${number} of the export is too long`, number);
+        if (text.includes('\0')) throw notTextError(number, 'has a zero byte: save it as UTF-8');
+        if (text.trim() !== '') yield { text, number };
+      }
     }
-    const pieces = text.split(/\n|\r(?=[^\n])/);
-    pieces[0] = `${rest}${pieces[0] ?? ''}`;
-    rest = pieces.pop() ?? '';
-    if (rest.length > MAX_LINE_LENGTH)
-      throw invalidExportError(`Line ${lineNumber + pieces.length + 1} of the export is too long`, lineNumber + 1);
-    for (const line of pieces) {
-      lineNumber += 1;
-      if (line.trim() !== '') yield { text: line, number: lineNumber };
-    }
+  } catch (error) {
+    if (!(error instanceof EncodingError)) throw error;
+    throw notTextError(number + 1, 'is not valid UTF-8');
   }
-  if (rest.trim() !== '') yield { text: rest, number: lineNumber + 1 };
 }
 
-function decodeChunk(chunk: Uint8Array, decoder: InstanceType<typeof TextDecoder>, line: number): string {
-  try {
-    return decoder.decode(chunk, { stream: true });
-  } catch {
-    throw invalidExportError(`The export is neither UTF-8 nor UTF-16, at line ${line} or after it`, line).with({
-      suggestions: [advice`If the file is a backup: ${cmd`zkd znode restore PATH --backup FILE`}`],
-    });
-  }
-}
+const notTextError = (line: number, problem: string): ZkdError =>
+  invalidExportError(`Line ${line} of the export ${problem}`, line).with({
+    suggestions: [advice`If the file is a backup: ${cmd`zkd znode restore PATH --backup FILE`}`],
+  });

@@ -276,7 +276,7 @@ describe('containers run', () => {
     expect(specOf('api-1').env).toMatchObject({ A: 'b', C: 'd' });
     expect(await run(['--env-from', latin1, 'web:1'])).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining('the encoding may be Windows-1252') as string,
+      stderr: expect.stringContaining('line 1: this is not valid UTF-8') as string,
     });
   });
 

@@ -101,7 +101,6 @@ describe('the format of an export', () => {
     ['with the line ends of Windows', (text: string) => Buffer.from(text.replaceAll('\n', '\r\n'))],
     ['with the line ends of an old Mac', (text: string) => Buffer.from(text.replaceAll('\n', '\r'))],
     ['in UTF-16, as PowerShell does', (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
-    ['in UTF-16 without a mark', (text: string) => Buffer.from(text, 'utf16le')],
   ])('is read the same if it was saved %s', async (_, save) => {
     await fc.assert(
       fc.asyncProperty(records, fc.integer({ min: 2, max: 40 }), async (all, size) => {
@@ -186,8 +185,17 @@ describe('an invalid file', () => {
     expect(await read(bytes)).toEqual(await read(lines.join('\n')));
   });
 
-  test('is rejected if it is not UTF-8', async () => {
-    expect((await failureOf(read([Buffer.from([0x7b, 0xff, 0xfe])]))).message).toMatch(/neither UTF-8/);
+  test.each([
+    ['latin1', 'Line 3 of the export is not valid UTF-8'],
+    ['utf16le', 'Line 1 of the export has a zero byte'],
+  ] as const)('is rejected with the line if it was saved as %s without a mark', async (encoding, message) => {
+    const text = fileOf([record('/'), record(encoding === 'latin1' ? '/é' : '/a')]);
+    expect((await failureOf(read([Buffer.from(text, encoding)]))).message).toContain(message);
+  });
+
+  test('is read if a znode has U+FFFD', async () => {
+    const all = [{ ...record('/'), data: Buffer.from('\uFFFD') }];
+    expect(await read(fileOf(all))).toEqual(all);
   });
 });
 

@@ -12,14 +12,14 @@ import {
   type LiveSettings,
 } from '../../../services/balancer/index.js';
 import { ZkdError } from '../../../errors.js';
-import { asUtf8 } from '../../../runtime/text/decode-text.js';
+import { decodeText, splitLines } from '../../../runtime/text/decode-text.js';
 import { readFileAtMost } from '../../../runtime/streams/read-at-most.js';
 import { parseDurationMs, parseWholeNumber } from '../../../runtime/text/quantities.js';
 import { durationFlag } from '../common/duration.js';
 import { advanced } from '../common/help-group.js';
 
 const readTextFile = async (label: string, path: string): Promise<string> =>
-  asUtf8(await readFileAtMost(path, { label, maxKilobytes: 1024 })).toString();
+  splitLines(decodeText(await readFileAtMost(path, { label, maxKilobytes: 1024 }))).join('\n');
 
 /**
  * Returns the path of a PEM file, and rejects PEM content that was passed instead. The error does not echo the input,

@@ -1,7 +1,8 @@
 /** Reads the file of `--env-from`. Messages never quote a line, which may be part of a secret with several lines. */
 import { ZkdError } from '../../../errors.js';
 import { readFileAtMost } from '../../../runtime/streams/read-at-most.js';
-import { decodeLines } from '../../../runtime/text/decode-text.js';
+import { decodeText, splitLines } from '../../../runtime/text/decode-text.js';
+import { checkEncoding } from '../../../runtime/text/encoding-problems.js';
 import { formatList } from '../../../runtime/text/plural.js';
 
 const USUAL_NAME = /^([A-Z_][A-Z\d_]*|[a-z_][a-z\d_]*)$/;
@@ -26,11 +27,12 @@ export interface VariableContext {
 export async function readEnvFile(path: string, { env, warn }: VariableContext): Promise<string[]> {
   const file = JSON.stringify(path);
   const bytes = await readFileAtMost(path, { label: 'The variables', maxKilobytes: 1024 });
-  const lines = decodeLines(bytes, `File ${file}`).map((line) => line.trimStart());
+  const lines = splitLines(decodeText(bytes)).map((line) => line.trimStart());
   const entries: string[] = [];
   const skippedNumbers: string[] = [];
   for (const [index, line] of lines.entries()) {
     if (isIgnored(line)) continue;
+    checkEncoding(line, path, index + 1);
     if (!/^[^\s=]+(=|$)/.test(line))
       throw new ZkdError('usage', `Line ${index + 1} of ${file} is not valid: use NAME=VALUE, with no spaces in NAME`);
     const isPassed = line.includes('=') || Object.hasOwn(env, line);

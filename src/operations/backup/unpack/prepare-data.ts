@@ -94,7 +94,7 @@ interface SelectedData extends Candidates {
 /** Rejects with `refused` if the data is incomplete, or if the servers could not load it. */
 export async function prepareData(request: PreparationRequest, context: SourceContext): Promise<PreparedData> {
   const { from, version, settings } = request;
-  const replaced = await openCopiedServers(request.replaces);
+  const replaced = await openCopiedServers(request.replaces, context.signal);
   const selected = await ('file' in from
     ? selectBackup({ ...request, ...from }, replaced, context)
     : selectCopy({ ...request, ...from }, replaced, context));
@@ -166,7 +166,7 @@ async function selectCopy(
   replaced: readonly CopiedServer[],
   context: SourceContext,
 ): Promise<SelectedData> {
-  const servers = await openCopiedServers(folders);
+  const servers = await openCopiedServers(folders, context.signal);
   const stock = await compare([...servers, ...replaced], settings, context);
   const candidates = stock.copies.slice(0, servers.length);
   const chosen = selectBranch({ stock, candidates }, { choice, before, acceptDataLoss });

@@ -34,15 +34,15 @@ interface CopiedFolder extends LocationContent, Readonly<Record<Folder, LocatedF
 const EPOCH_FILES = ['acceptedEpoch', 'currentEpoch'];
 const LAYOUT_ADVICE = "Pass one folder for each server, or each server's dataDir followed by its dataLogDir";
 
-export async function openCopiedServers(paths: readonly string[]): Promise<CopiedServer[]> {
+export async function openCopiedServers(paths: readonly string[], signal: AbortSignal): Promise<CopiedServer[]> {
   const roots = new Set(paths.map((path) => join(path, '.')));
-  const groups = groupLocations(await Promise.all(Array.from(roots, openCopiedFolder)));
+  const groups = groupLocations(await Promise.all(Array.from(roots, (root) => openCopiedFolder(root, signal))));
   if (groups) return Promise.all(groups.map(toServer));
   throw new ZkdError('usage', 'It is unclear which logs belong to which snapshots', { suggestions: [LAYOUT_ADVICE] });
 }
 
-async function openCopiedFolder(root: string): Promise<CopiedFolder> {
-  const location = await openFolder(root);
+async function openCopiedFolder(root: string, signal: AbortSignal): Promise<CopiedFolder> {
+  const location = await openFolder(root, signal);
   const data = locate(root, location, 'data');
   const datalog = locate(root, location, 'datalog');
   const subfolders = await Promise.all(FOLDERS.map((folder) => isFolder(join(root, folder))));

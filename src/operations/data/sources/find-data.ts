@@ -131,7 +131,7 @@ async function checkRequiredFiles(
 async function openLocation(named: NamedLocation, context: SourceContext): Promise<OpenLocation> {
   if (named.kind === 'dir') {
     const root = join(named.name, '.');
-    return { ...named, root, location: await openFolder(root), nameOf: (path) => path };
+    return { ...named, root, location: await openFolder(root, context.signal), nameOf: (path) => path };
   }
   const [name = '', ...rest] = named.name.split(':');
   const mountPoint = named.kind === 'volume' ? VOLUME_ROOT : '';

@@ -5,6 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { messageOf, ZkdError } from '../../../errors.js';
 import type { Bytes } from '../../../runtime/streams/tar.js';
+import { untilAborted } from '../../../runtime/streams/until-aborted.js';
 import type { DataLocation } from '../../../servers/access/index.js';
 import {
   decompress,
@@ -23,7 +24,9 @@ const CHUNK_BYTES = 256 * 1024;
 const unreadableError = (path: string, cause: unknown): ZkdError =>
   new ZkdError('usage', `The ZooKeeper data in "${path}" cannot be read: ${messageOf(cause)}`, { cause });
 
-async function* read(path: string): AsyncGenerator<Uint8Array, void, undefined> {
+const read = (path: string, signal: AbortSignal): Bytes => untilAborted(readChunks(path), signal);
+
+async function* readChunks(path: string): AsyncGenerator<Uint8Array, void, undefined> {
   try {
     yield* createReadStream(path, { highWaterMark: CHUNK_BYTES }) as Bytes;
   } catch (error) {
@@ -32,11 +35,12 @@ async function* read(path: string): AsyncGenerator<Uint8Array, void, undefined> 
 }
 
 /** Lists the data files below `root`, which may also be a single file. Follows symbolic links. */
-export async function openFolder(root: string): Promise<DataLocation> {
+export async function openFolder(root: string, signal: AbortSignal): Promise<DataLocation> {
   const folders = new Map<string, Map<string, number>>();
   const visited = new Set<string>();
   let firstError: ZkdError | undefined;
   const visit = async (path: string): Promise<void> => {
+    signal.throwIfAborted();
     const folder = dirname(path);
     const name = basename(path);
     try {
@@ -60,32 +64,36 @@ export async function openFolder(root: string): Promise<DataLocation> {
   };
   await visit(root);
   if (firstError && folders.size === 0) throw firstError;
-  return { folders, read };
+  return { folders, read: (path) => read(path, signal) };
 }
 
 /** Opens a single snapshot with any name. Returns undefined if the file is not a snapshot. */
-export async function openSnapshotFile(path: string): Promise<DataSource | undefined> {
-  const firstBytes = takeBytes(decompress(read(path)), 4);
+export async function openSnapshotFile(path: string, signal: AbortSignal): Promise<DataSource | undefined> {
+  const firstBytes = takeBytes(decompress(readChunks(path)), 4);
   const magic = await buffer(firstBytes).catch(ignoreError('The path may be a folder or a backup instead'));
   if (magic?.toString() !== 'ZKSN') return undefined;
   // A name that ZooKeeper chose contains the zxid at which the snapshot started. With that zxid, loading the snapshot
   // shows whether it is consistent.
   const { name, warning } = isDataFile('data', basename(path))
     ? { name: basename(path) }
-    : await inspectRenamedSnapshot(path);
+    : await inspectRenamedSnapshot(path, signal);
   const data = new Map([[name, (await stat(path)).size]]);
-  return { files: { data, datalog: new Map() }, read: () => read(path), warning };
+  return { files: { data, datalog: new Map() }, read: () => read(path, signal), warning };
 }
 
 /**
  * Returns the file name that ZooKeeper needs for a snapshot. Also returns a warning, unless the snapshot's digest shows
  * that the snapshot is consistent.
  */
-async function inspectRenamedSnapshot(path: string): Promise<{ readonly name: string; readonly warning?: string }> {
+async function inspectRenamedSnapshot(
+  path: string,
+  signal: AbortSignal,
+): Promise<{ readonly name: string; readonly warning?: string }> {
   const treeDigest = new TreeDigest();
-  const snapshot = await readSnapshot(read(path), undefined, treeDigest).catch(
+  const snapshot = await readSnapshot(read(path, signal), undefined, treeDigest).catch(
     ignoreError('Damage is reported when the data is loaded'),
   );
+  signal.throwIfAborted();
   const name = `snapshot.${(snapshot?.maxZxid ?? 0n).toString(16)}`;
   if (snapshot?.digest === treeDigest.value) return { name };
   const risk = 'mixes older and newer znodes, even within one transaction';

@@ -101,18 +101,19 @@ async function openOrigin(
   if ('connection' in from) return { source: await openExternalServers(from, context) };
   if ('places' in from) {
     const [only, ...others] = from.places;
-    const snapshot = only?.kind === 'dir' && others.length === 0 && (await openSnapshotFile(only.name));
+    const snapshot = only?.kind === 'dir' && others.length === 0 && (await openSnapshotFile(only.name, context.signal));
     const source = snapshot || (await findData(from.places, requiredFolders, context));
     return { source: new TransferCache(context.defer).wrap(source) };
   }
   const copy = await copyIfPipe(from.file, from.stdin, context);
-  const snapshot = !copy && (await openSnapshotFile(from.file));
+  const { signal } = context;
+  const snapshot = !copy && (await openSnapshotFile(from.file, signal));
   if (snapshot) return { source: snapshot };
-  const { manifest: backup, privateValues } = await readBackupWithSecrets(from.file, copy);
+  const { manifest: backup, privateValues } = await readBackupWithSecrets(from.file, { copy, signal });
   if (backup.unconfirmed)
     context.observer.warn(`The backup is unconfirmed. ${describeUnconfirmed(backup.unconfirmed)}`);
   return {
-    source: backupSource(from.file, backup, copy),
+    source: backupSource(from.file, backup, { copy, signal }),
     ensemble: backup,
     backup,
     readPrivateValues: async () => privateValues,

@@ -5,6 +5,7 @@ import { ZkdError } from '../../../errors.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
 import type { Bytes } from '../../../runtime/streams/tar.js';
+import { untilAborted } from '../../../runtime/streams/until-aborted.js';
 import type { SourceContext } from './engine-locations.js';
 import { TemporaryStore } from '../../../runtime/streams/temporary-store.js';
 
@@ -19,7 +20,7 @@ export async function copyIfPipe(
 ): Promise<FileCopy | undefined> {
   if (!stdin && !(await isPipe(file))) return undefined;
   const store = await TemporaryStore.open(defer);
-  await unlessAborted(store.add('pipe/backup', stdin ?? createReadStream(file)), signal);
+  await unlessAborted(store.add('pipe/backup', untilAborted(stdin ?? createReadStream(file), signal)), signal);
   const size = store.folders.get('pipe')?.get('backup') ?? 0;
   if (size === 0)
     throw new ZkdError('usage', `Backup "${file}" cannot be read: the pipe is empty`, { details: { file } });

@@ -3,9 +3,10 @@ import { createHash } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { messageOf, ZkdError } from '../../../errors.js';
+import { hasCode, messageOf, ZkdError } from '../../../errors.js';
 import { readAtMost } from '../../../runtime/streams/read-at-most.js';
 import { readTar, type Bytes } from '../../../runtime/streams/tar.js';
+import { untilAborted } from '../../../runtime/streams/until-aborted.js';
 import { archivePath, decompress, type Folder } from '../../../zookeeper/files/index.js';
 import {
   MANIFEST_NAME,
@@ -23,17 +24,24 @@ const BACKUP_ENTRY_NAME = /(?<=^|\/)(manifest\.json|data(log)?\/version-2\/[^/]+
 /** This is enough for about 40,000 files. */
 const MAX_MANIFEST_KILOBYTES = 8192;
 
+interface ReadOptions {
+  /** Is read in place of the file. */
+  readonly copy?: FileCopy;
+  readonly signal?: AbortSignal;
+}
+
 /** Reads a backup like {@link readBackupWithSecrets}, and returns only its manifest. */
-export const readBackup = async (file: string): Promise<BackupManifest> => (await readBackupWithSecrets(file)).manifest;
+export const readBackup = async (file: string, signal?: AbortSignal): Promise<BackupManifest> =>
+  (await readBackupWithSecrets(file, { signal })).manifest;
 
 /**
  * Reads a whole backup and compares every file with the manifest. Rejects with `usage` if the file cannot be read, is
- * not a backup, or is damaged or incomplete. If there is a `copy`, it is read in place of the file.
+ * not a backup, or is damaged or incomplete.
  */
-export async function readBackupWithSecrets(file: string, copy?: FileCopy): Promise<ParsedManifest> {
+export async function readBackupWithSecrets(file: string, options: ReadOptions = {}): Promise<ParsedManifest> {
   const checksums = new Map<string, string>();
   let parsed: ParsedManifest | undefined;
-  for await (const { name, read } of withReadErrors(file, readEntries(file, copy))) {
+  for await (const { name, read } of withReadErrors(file, readEntries(file, options))) {
     const isManifest = name === MANIFEST_NAME;
     if (checksums.has(name) || (isManifest && parsed)) throw unreadableError(file, `it contains ${name} twice`);
     const content = withReadErrors(file, read());
@@ -58,10 +66,10 @@ async function hashContent(content: Bytes): Promise<string> {
   return hash.digest('hex');
 }
 
-export function backupSource(file: string, backup: BackupManifest, copy?: FileCopy): DataSource {
+export function backupSource(file: string, backup: BackupManifest, options: ReadOptions = {}): DataSource {
   const { files, createdAt, lastChangeAt, zxid, unconfirmed } = backup;
   async function* read(path: string): AsyncGenerator<Uint8Array, void, undefined> {
-    for await (const entry of readEntries(file, copy)) {
+    for await (const entry of readEntries(file, options)) {
       if (entry.name !== path) continue;
       yield* entry.read();
       return;
@@ -84,14 +92,16 @@ export function backupSource(file: string, backup: BackupManifest, copy?: FileCo
 
 async function* readEntries(
   file: string,
-  copy: FileCopy | undefined,
+  { copy, signal }: ReadOptions,
 ): AsyncGenerator<{ name: string; read: () => Bytes }, void, undefined> {
   if (!copy && existsSync(join(file, MANIFEST_NAME))) {
     for (const name of await readdir(file, { recursive: true }))
-      if (BACKUP_ENTRY_NAME.exec(name)?.[0] === name) yield { name, read: () => createReadStream(join(file, name)) };
+      if (BACKUP_ENTRY_NAME.exec(name)?.[0] === name)
+        yield { name, read: () => untilAborted(createReadStream(join(file, name)), signal) };
     return;
   }
-  for await (const { name: path, type, content } of readTar(decompress(copy?.() ?? createReadStream(file)))) {
+  const archive = untilAborted(decompress(copy?.() ?? createReadStream(file)), signal);
+  for await (const { name: path, type, content } of readTar(archive)) {
     const name = BACKUP_ENTRY_NAME.exec(path)?.[0];
     if (type === 'file' && name !== undefined) yield { name, read: () => content };
   }
@@ -109,6 +119,7 @@ async function* withReadErrors<T>(file: string, parts: AsyncIterable<T>): AsyncG
   try {
     yield* parts;
   } catch (error) {
+    if (hasCode(error, 'interrupted', 'terminated')) throw error;
     const systemReason = SYSTEM_ERROR_REASONS.get((error as NodeJS.ErrnoException).code ?? '');
     throw unreadableError(file, systemReason ?? `it is damaged or incomplete (${messageOf(error)})`, error);
   }

@@ -40,7 +40,7 @@ function readStore(readSetting: ReadSetting, store: 'keyStore' | 'trustStore'): 
 
 export function parseClientConfig(text: string, file: string, warn: (text: string) => void): ClientConfig {
   const properties = readProperties(text, file, warn);
-  if (![...properties.keys()].some((key) => key.startsWith(PREFIX))) {
+  if (!properties.names.some((key) => key.startsWith(PREFIX))) {
     if (text.includes('LoginModule') && text.includes('{'))
       throw fileError(file, 'is a JAAS file, not a properties file', 'Pass it with --auth-file');
     warn(`File ${JSON.stringify(file)} has no key that starts with "${PREFIX}", so it has no effect`);
@@ -72,8 +72,5 @@ export function parseClientConfig(text: string, file: string, warn: (text: strin
 
 export async function readClientConfig(file: string, warn: (text: string) => void): Promise<ClientConfig> {
   const bytes = await readFileAtMost(file, { label: 'The client configuration', maxKilobytes: 256 });
-  // Java reads properties as Latin-1, so comments in that encoding are common.
-  const text = decodeText(bytes) ?? bytes.toString('latin1');
-  if (text.includes('\0')) throw fileError(file, 'is a binary file, not a properties file');
-  return parseClientConfig(text, file, warn);
+  return parseClientConfig(decodeText(bytes), file, warn);
 }

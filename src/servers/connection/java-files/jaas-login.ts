@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { sep } from 'node:path';
 import { findAccount, findHomeFolder } from '../../../runtime/account.js';
+import { checkEncoding } from '../../../runtime/text/encoding-problems.js';
 import { kerberosCredential, type Credential } from '../../../zookeeper/index.js';
 import { fileError } from './file-error.js';
 import { parseJaas, type LoginModule } from './jaas-syntax.js';
@@ -50,7 +51,8 @@ export async function readJaasLogin(text: string, file: string, section = 'Clien
 }
 
 /** Returns the value of an option, in which `${name}` stands for a system property. */
-function expandOption({ options }: LoginModule, option: string, file: string): string | undefined {
+function expandOption({ options, lines }: LoginModule, option: string, file: string): string | undefined {
+  checkEncoding(options.get(option) ?? '', file, lines.get(option) ?? 1);
   return options.get(option)?.replace(/\$\{([^{}]*)\}/g, (_, name: string) => {
     const property = PROPERTIES.get(name);
     const value = property?.read();

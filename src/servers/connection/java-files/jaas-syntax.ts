@@ -5,6 +5,8 @@ import { fileError } from './file-error.js';
 export interface LoginModule {
   readonly className: string;
   readonly options: ReadonlyMap<string, string>;
+  /** The line of each option's value. */
+  readonly lines: ReadonlyMap<string, number>;
 }
 
 interface Token {
@@ -73,12 +75,14 @@ class Parser {
     if (!CONTROL_FLAG.test(this.#next.text)) throw this.#expected('"required" or another control flag');
     this.#position += 1;
     const options = new Map<string, string>();
+    const lines = new Map<string, number>();
     while (!this.#skip(';')) {
       const name = this.#readText('an option or ";"', 'Values with special characters need double quotes');
       if (!this.#skip('=')) throw this.#expected('"="');
+      lines.set(name, this.#next.line);
       options.set(name, this.#readText('a value in double quotes'));
     }
-    return { className, options };
+    return { className, options, lines };
   }
 
   get #next(): Token {

@@ -12,6 +12,7 @@ import { toSolrLogin } from './solr-login.js';
 const SOLR_KEY = /^[ \t]*zkDigest(Readonly)?(Username|Password)\b/m;
 const CLIENT_KEY = /^[ \t]*zookeeper\.[\w.]+[ \t]*[=:]/m;
 const JAAS_SECTION = /^[ \t]*\w+\s*\{/m;
+const ZERO_BYTE_OUTSIDE_COMMENT = /^(?![ \t]*#).*\0/s;
 const BINARY_FILE_HINT = 'Pass a key store with --tls-cert. For a ticket cache, set KRB5CCNAME and ZKD_AUTH=kerberos';
 
 export interface LoginFileOptions {
@@ -27,14 +28,23 @@ export async function readJavaLogin(
   { config, warn }: LoginFileOptions,
 ): Promise<Credential[] | undefined> {
   if (isKeytab(bytes)) return [await toKeytabLogin(bytes, file)];
-  const text = splitLines(decodeText(bytes) ?? bytes.toString('latin1')).join('\n');
-  if (text.includes('\0')) throw fileError(file, 'is a binary file, but not a keytab', BINARY_FILE_HINT);
+  const text = splitLines(decodeText(bytes)).join('\n');
   if (SOLR_KEY.test(text)) return [toSolrLogin(readProperties(text, file, warn), file)];
   const hasSection = JAAS_SECTION.test(text);
   if (!hasSection && CLIENT_KEY.test(text))
     throw fileError(file, 'has the properties of a client, not credentials', 'Pass it with --client-config');
-  if (!hasSection && !text.includes('LoginModule')) return undefined;
+  if (!hasSection && !text.includes('LoginModule')) {
+    rejectBinaryFile(text, file);
+    return undefined;
+  }
   if (config?.usesSasl !== false) return [await readJaasLogin(text, file, config?.jaasSection)];
   warn(`zkd does not log in with the JAAS file, because "${config.file}" turns zookeeper.sasl.client off`);
   return [];
+}
+
+function rejectBinaryFile(text: string, file: string): void {
+  const index = text.split('\n').findIndex((line) => ZERO_BYTE_OUTSIDE_COMMENT.test(line));
+  if (index === -1) return;
+  const problem = `is a binary file, but not a keytab: line ${index + 1} has a zero byte`;
+  throw fileError(file, problem, BINARY_FILE_HINT, 'If it is text in UTF-16, save it as UTF-8');
 }

@@ -1,5 +1,6 @@
 /** Parses and formats the custom lines that a user adds to HAProxy's configuration. Pure. */
 import { ZkdError } from '../../../errors.js';
+import { findEncodingProblem } from '../../../runtime/text/encoding-problems.js';
 
 export const SECTIONS = ['global', 'defaults', 'frontend', 'backend'] as const;
 type Section = (typeof SECTIONS)[number];
@@ -33,6 +34,8 @@ export function parseCustomLines(file: string): CustomLine[] {
     if (text === '' || text.startsWith('#')) continue;
     const lineError = (reason: string): ZkdError =>
       new ZkdError('usage', `${describeLine(index + 1)}: ${reason}`, { details: { line: index + 1 } });
+    const encodingProblem = findEncodingProblem(text.replace(/\s#.*/s, ''));
+    if (encodingProblem) throw lineError(encodingProblem);
     const [keyword = '', argument = '#'] = text.split(/\s+/);
     const sectionStart = SECTIONS.find((name) => name === keyword);
     if (sectionStart) {

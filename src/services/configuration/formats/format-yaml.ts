@@ -1,5 +1,6 @@
 /** Formats a configuration as a YAML file for `config apply`. The YAML library is loaded on first use. */
 import { isUtf8 } from 'node:buffer';
+import { escapeReplacementCharacters } from '../../../runtime/text/encoding-problems.js';
 import { partsOf } from '../store/keys.js';
 import type { FileValue } from './configuration-file.js';
 import { COLON_IN_NAME } from './missing-spaces.js';
@@ -22,6 +23,7 @@ export async function formatYaml(values: ReadonlyMap<string, FileValue>): Promis
   const scalarOf = (value: FileValue): unknown => {
     if (value === null) return Object.assign(new Scalar(''), { tag: SECRET_TAG, type: Scalar.QUOTE_DOUBLE });
     const plain = toYamlValue(value);
+    if (typeof plain === 'string' && plain.includes('\uFFFD')) return quoted(plain);
     if (plain === '=' || (typeof plain === 'string' && /^[^\n]*\t[^\n]*$/.test(plain))) return quoted(plain);
     if (typeof plain !== 'string' || !plain.includes('\n')) return plain;
     return Object.assign(new Scalar(plain), {
@@ -36,7 +38,7 @@ export async function formatYaml(values: ReadonlyMap<string, FileValue>): Promis
       return [[nameOf(fullName), scalarOf(branch.value)], ...entries(branch, `${fullName}.`)];
     });
   const document = new Document(new Map(entries(buildTree(values))), { compat: 'yaml-1.1', customTags: ['binary'] });
-  return document.toString({ lineWidth: 0 });
+  return escapeReplacementCharacters(document.toString({ lineWidth: 0 }));
 }
 
 function buildTree(values: ReadonlyMap<string, FileValue>): Branch {

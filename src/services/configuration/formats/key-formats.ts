@@ -1,5 +1,6 @@
 /** Formats the keys below a prefix as a file for other programs. */
 import { ZkdError } from '../../../errors.js';
+import { escapeReplacementCharacters } from '../../../runtime/text/encoding-problems.js';
 import { bytesOf, isPlainText, textOf } from './bytes-as-text.js';
 import { partsOf, type Prefixes } from '../store/keys.js';
 import type { Configuration } from '../store/read.js';
@@ -36,7 +37,7 @@ export async function formatKeys(configuration: Configuration, { prefix, format 
     });
   if (format === 'yaml') return Buffer.from(await formatYaml(new Map(named.map(({ name, value }) => [name, value]))));
   const texts = new Map(named.map(({ name, value, key }) => [name, plainTextOf(key, value, format)]));
-  if (format === 'json') return joinLines([JSON.stringify(nestKeys(texts), null, 2)]);
+  if (format === 'json') return joinLines([escapeReplacementCharacters(JSON.stringify(nestKeys(texts), null, 2))]);
   return joinLines(
     [...texts].map(([name, text]) => `${escapeProperty(name, /[ =:#!]/g)}=${escapeProperty(text, /^ /g)}`),
   );

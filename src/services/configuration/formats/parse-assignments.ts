@@ -52,8 +52,9 @@ export function parseAssignments(
 function documentOf(assignments: readonly Assignment[], app: string | undefined, report: ReportProblem): FileDocument {
   const entries: FileEntry[] = [];
   const lists = new Map<string, number>();
-  for (const { line, name, value } of assignments) {
-    const problem = hasLoneSurrogate(name) || hasLoneSurrogate(value) ? LONE_SURROGATE_PROBLEM : problemOfName(name);
+  for (const { line, name, value, encodingProblem } of assignments) {
+    const isBroken = hasLoneSurrogate(name) || hasLoneSurrogate(value);
+    const problem = encodingProblem ?? (isBroken ? LONE_SURROGATE_PROBLEM : problemOfName(name));
     if (problem !== undefined) {
       report(line, problem);
       continue;

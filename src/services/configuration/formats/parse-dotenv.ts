@@ -1,5 +1,6 @@
 /** Reads a `.env` file by the rules of docker compose. Pure. */
 import { messageOf } from '../../../errors.js';
+import { findEncodingProblem } from '../../../runtime/text/encoding-problems.js';
 import type { Assignment, ReportProblem } from './configuration-file.js';
 import { expandReferences, MAX_LENGTH, VALUES_TOO_LARGE } from './dotenv-references.js';
 
@@ -32,7 +33,7 @@ export function parseDotenv(lines: readonly string[], report: ReportProblem): As
     if (BLANK_OR_COMMENT.test(text)) continue;
     const [, name, rest = ''] = ASSIGNMENT.exec(text) ?? [];
     if (name === undefined) {
-      report(line, 'this is neither NAME=VALUE nor a comment');
+      report(line, findEncodingProblem(text) ?? 'this is neither NAME=VALUE nor a comment');
       continue;
     }
     const nextLine = (): string | undefined => {
@@ -51,7 +52,14 @@ export function parseDotenv(lines: readonly string[], report: ReportProblem): As
       break;
     }
     variables.set(name, value);
-    assignments.push({ line, name, value });
+    // The lines may end with a comment, and the value may have a zero byte from an escape. Neither is a problem.
+    const written = lines.slice(line - 1, index + 1).join('');
+    assignments.push({
+      line,
+      name,
+      value,
+      encodingProblem: findEncodingProblem(written) && findEncodingProblem(value),
+    });
   }
   return [assignments];
 }

@@ -1,6 +1,7 @@
 /** Reads the file of `config apply` and `config diff`, in the format that `--format` or the file's name selects. */
 import { basename } from 'node:path';
-import { decodeText, splitLines, NOT_UTF8_MESSAGE } from '../../../runtime/text/decode-text.js';
+import { decodeText, splitLines } from '../../../runtime/text/decode-text.js';
+import { findEncodingProblem } from '../../../runtime/text/encoding-problems.js';
 import { findJsonComment, findJsonErrorLine } from '../../../runtime/text/json-syntax.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { invalidFileError } from '../../../runtime/text/yaml-problems.js';
@@ -19,9 +20,8 @@ export interface FileOptions {
 
 interface Input {
   readonly bytes: Buffer;
-  /** The decoded text, with line endings normalized to line feeds. Bytes that are not Unicode are read as Latin-1. */
+  /** The decoded text, with line endings normalized to line feeds. */
   readonly text: string;
-  readonly isUnicode: boolean;
   readonly source: string;
   readonly app: string | undefined;
   readonly skipsConditional: boolean;
@@ -33,9 +33,8 @@ const YAML_SUGGESTION = 'To read the file as YAML, pass --format yaml';
 export async function parseFile(bytes: Buffer, source: string, options: FileOptions): Promise<ConfigurationFile> {
   const { app, format, 'skip-conditional': skipsConditional = false } = options;
   checkApplicationName(app);
-  const decoded = decodeText(bytes);
-  const text = splitLines(decoded ?? bytes.toString('latin1')).join('\n');
-  const input: Input = { bytes, text, isUnicode: decoded !== undefined, source, app, skipsConditional };
+  const text = splitLines(decodeText(bytes)).join('\n');
+  const input: Input = { bytes, text, source, app, skipsConditional };
   const jsonComment = format === undefined || format === 'json' ? findJsonComment(text) : undefined;
   if (jsonComment !== undefined) throw invalidFileError(source, [jsonComment]);
   const selectedFormat = format ?? formatOfName(basename(source));
@@ -63,12 +62,13 @@ function rejectNestedYaml({ text, source }: Input, format: FileFormat): void {
 }
 
 async function parseAs(input: Input, format: FileFormat): Promise<ConfigurationFile> {
-  const { bytes, text, isUnicode, source, app, skipsConditional } = input;
-  if (format === 'dotenv' && !isUnicode) throw invalidFileError(source, [NOT_UTF8_MESSAGE]);
+  const { bytes, text, source, app, skipsConditional } = input;
   if (format === 'dotenv' || format === 'properties')
     return parseAssignments(text.split('\n'), source, { format, app, skipsConditional });
   const errorLine = format === 'json' ? findJsonErrorLine(text) : undefined;
   if (errorLine !== undefined) {
+    const encodingProblem = findEncodingProblem(text.split('\n')[errorLine - 1] ?? '');
+    if (encodingProblem) throw invalidFileError(source, [`line ${errorLine}: ${encodingProblem}`]);
     const error = invalidFileError(source, [`line ${errorLine}: this is not valid JSON`]);
     throw error.with({ suggestions: [YAML_SUGGESTION] });
   }

@@ -4,7 +4,8 @@
  */
 import type * as Yaml from 'yaml';
 import { messageOf } from '../../../errors.js';
-import { decodeText, splitLines, NOT_UTF8_MESSAGE } from '../../../runtime/text/decode-text.js';
+import { decodeText, splitLines } from '../../../runtime/text/decode-text.js';
+import { findEncodingProblem } from '../../../runtime/text/encoding-problems.js';
 import {
   checkStructure,
   NO_SPACE_AFTER_COLON,
@@ -48,9 +49,7 @@ export async function parseYaml(
 ): Promise<ConfigurationFile> {
   checkApplicationName(app);
   const isSpring = app !== undefined && !isPlain;
-  const decoded = decodeText(bytes);
-  if (decoded === undefined) throw invalidFileError(source, [`${NOT_UTF8_MESSAGE}; for bytes use !!binary and base64`]);
-  const text = splitLines(decoded).join('\n');
+  const text = splitLines(decodeText(bytes)).join('\n');
   const otherFormat = detectOtherFormat(text);
   if (otherFormat !== undefined)
     throw invalidFileError(source, [
@@ -160,6 +159,8 @@ function checkScalar(
   if (!range) return;
   const [start] = range;
   if (hasLoneSurrogate(written)) report(start, LONE_SURROGATE_PROBLEM);
+  // An escape such as `\0` is intended, so only the characters of the file count.
+  if (findEncodingProblem(written)) reportEncoding(text, range, report);
   if (type !== 'PLAIN') return;
   if (role === 'key') {
     if (COLON_IN_NAME.test(written)) ambiguousTexts.push({ line: lines.linePos(start).line, text: written, names: [] });
@@ -180,6 +181,14 @@ function checkScalar(
   if (!isNull) return;
   if (isSpring) node.value = '';
   else report(start, NO_VALUE);
+}
+
+/** Reports the first line of a key or a value that was saved in another encoding. */
+function reportEncoding(text: string, [start, end]: readonly [number, number, number], report: ReportAtOffset): void {
+  for (const { 0: line, index } of text.slice(start, end).matchAll(/.+/g)) {
+    const problem = findEncodingProblem(line);
+    if (problem) return report(start + index, problem);
+  }
 }
 
 interface SourceNode {

@@ -5,9 +5,9 @@
  * the server's sequence number. Sources: `StandardLockInternalsDriver`, `InterProcessReadWriteLock`,
  * `InterProcessSemaphoreV2` and `LeaderLatch` of Curator 5. Pure.
  */
+import { randomUUID } from 'node:crypto';
 import { SEQUENCE_NUMBER } from '../../../zookeeper/index.js';
 import { compare } from '../../../runtime/compare.js';
-import { createUuid } from '../../../runtime/random-uuid.js';
 
 /** The kind of lock or election a contender queues for. */
 export type ContenderKind =
@@ -45,7 +45,7 @@ const QUEUE_RULES: Readonly<Record<QueueKind, QueueRule>> = {
 const NUMBER_PATTERN = new RegExp(`^${SEQUENCE_NUMBER}$`);
 
 /** Returns a unique prefix for the name of a new contender. */
-export const createNamePrefix = (kind: QueueKind): string => `_c_${createUuid()}-${QUEUE_RULES[kind].marker}`;
+export const createNamePrefix = (kind: QueueKind): string => `_c_${randomUUID()}-${QUEUE_RULES[kind].marker}`;
 
 /** Returns the contenders that block `ownName`, or none if it holds the lock. A waiter watches the last of them. */
 export function blockersOf(kind: QueueKind, ownName: string, names: readonly string[]): string[] {

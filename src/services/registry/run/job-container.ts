@@ -1,7 +1,7 @@
 /** Describes the container of `containers run --rm`, and finds those that killed zkd processes have left. */
+import { randomUUID } from 'node:crypto';
 import type { ContainerSpec, ContainerSummary, Engine } from '../../../engine/index.js';
 import { digest } from '../../../runtime/digest.js';
-import { createUuid } from '../../../runtime/random-uuid.js';
 import { CONNECT_VARIABLE, ownerLabels } from '../records/ownership.js';
 import { variablesOf, type RunRequest } from './run-plan.js';
 import type { StartFileWriter } from './start-files.js';
@@ -36,7 +36,7 @@ export interface JobLock {
 /** Returns a unique name that starts with the name of the image. */
 export function createJobName(image: string): string {
   const [, imageName = 'zkd'] = /^(?:[^@]*\/)?([a-z0-9][\w.-]{0,39})/i.exec(image) ?? [];
-  return `${imageName}-job-${createUuid().slice(0, 8)}`;
+  return `${imageName}-job-${randomUUID().slice(0, 8)}`;
 }
 
 const lockIdOf = ({ ensemble, network }: Job, { path }: JobLock): string => digest([ensemble, network, path]);

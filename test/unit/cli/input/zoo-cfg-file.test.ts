@@ -53,7 +53,7 @@ describe('a file for --zoo-cfg', () => {
     ['a=1\njavax.net.ssl.keyStorePassword=a hunter2', 'line 2: Setting "javax.net.ssl.keyStorePassword"'],
     ['Server {\n  user_shop="hunter2";\n};', 'line 3'],
     ['Server { a.DigestLoginModule required user_shop="hunter2"; };', 'it is a JAAS file'],
-    ['\u0005\u0002\0\0hunter2', 'it is a binary file'],
+    ['\u0005\u0002\0\0hunter2', 'the file is binary'],
     ['-----BEGIN PRIVATE KEY-----\nMIIE/hunter2+\n-----END PRIVATE KEY-----', 'line 2'],
     ['tickTime=5', 'line 1: Tick time'],
     ['# nothing', 'no settings'],

@@ -272,7 +272,7 @@ zookeeper.server.principal=zk/a
 
   it.each([
     [`Client { ${DIGEST} password="s3cret"; };`, 'is a JAAS file'],
-    [keytabOf('a@R'), 'is a binary file'],
+    [keytabOf('a@R'), 'the file is binary'],
     ['#'.repeat(300_000), 'the size limit is'],
   ])('is not another kind of file: %#', async (content, cause) => {
     expect((await failureOf(readClientConfig(save(content), rejectWarning))).message).toContain(cause);

@@ -71,6 +71,10 @@ describe('a saved log', () => {
     expect(await read(content)).toEqual(await read(TEXT));
   });
 
+  it('is read in any encoding', async () => {
+    expect(await read(Buffer.from(`${'é'.repeat(500)}\n${WARNING}`, 'latin1'))).toMatchObject([{ isZooKeeper: true }]);
+  });
+
   it('separates its sources, and gives a stack trace the time of its own source', async () => {
     const kafka = '[2026-03-01 11:00:00,000] INFO Opening socket connection (org.apache.zookeeper.ClientCnxn)';
     expect(await read(`zk | ${WARNING}\nkafka | ${kafka}\nzk | ${LINES[1]}\n`)).toMatchObject([
@@ -91,9 +95,7 @@ describe('a saved log', () => {
 
   it.each([
     ['empty', ' \n\n', 'is empty'],
-    ['binary', Buffer.from(Array.from({ length: 256 }, (_, byte) => byte)).reverse(), 'is not a text file'],
     ['a transaction log', 'ZKLG\0\0\0\x02', 'is a transaction log or a snapshot'],
-    ['an archive', 'PK\x03\x04', 'is an archive'],
     ['a truncated gzip file', gzipSync(TEXT).subarray(0, 60), 'cannot be read: gzip'],
   ])('is rejected if it is %s', async (_, content, message) => {
     await expect(read(content)).rejects.toMatchObject({

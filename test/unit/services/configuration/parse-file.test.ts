@@ -18,7 +18,7 @@ it.each<[string, string | Buffer, Record<string, string>]>([
     '# c\\\na=1,\\\n   2\nb=c:\\\\\nc\\:d="\\u00e9\\n"',
     { 's/a': '1,2', 's/b': 'c:\\', 's/c:d': '"é\n"' },
   ],
-  ['a.properties', Buffer.from('a=1\na=é', 'latin1'), { 's/a': 'é' }],
+  ['a.properties', 'a=1\na=é', { 's/a': 'é' }],
   ['a.properties', 'a=1\n#---\nspring.config.activate.on-profile=x\na=${b}', { 's/a': '1', 's,x/a': '${b}' }],
   ['a.properties', 'a:\n  b=1\nc:\n  d: 2', { 's/a': '', 's/b': '1', 's/c': '', 's/d': '2' }],
   ['a.properties', 'a:\n  # c\nb: 1', { 's/a': '', 's/b': '1' }],

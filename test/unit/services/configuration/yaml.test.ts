@@ -116,7 +116,7 @@ describe('a file', () => {
 
   it('is rejected if it is not text', async () => {
     expect((await failureOf(parseYaml(Buffer.from('a: {b: \u00fc}', 'latin1'), 'x'))).message).toContain(
-      'it is neither UTF-8 nor UTF-16 text',
+      'line 1: this is not valid UTF-8',
     );
   });
 
