@@ -5,6 +5,7 @@
 import { isUnavailable } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import {
+  NO_EXPLANATION,
   explainUnregistered,
   findOwnName,
   viewEngine,
@@ -16,7 +17,7 @@ import {
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { AgentNeed } from '../agent/agent-host.js';
 import { describeUnregistered, summarizeUnregistered } from '../render/unregistered.js';
-import { NO_EXPLANATION, type RegistryListing } from '../shared/registry-listing.js';
+import type { RegistryListing } from '../shared/registry-listing.js';
 import { SessionIdentity } from '../target/registry-identity.js';
 import { SessionCommand } from './session-command.js';
 

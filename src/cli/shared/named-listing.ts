@@ -1,6 +1,7 @@
 /** Lists the records of a service or of one container, for the commands that take the name of either. */
 import type { ContainerSummary } from '../../engine/index.js';
 import {
+  NO_EXPLANATION,
   labelledService,
   type EngineView,
   type Explanation,
@@ -10,7 +11,7 @@ import {
 import { findNamedContainer } from '../../services/registry/replicas/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Output } from '../output/output.js';
-import { NO_EXPLANATION, readListing, type RegistryListing } from './registry-listing.js';
+import { readListing, type RegistryListing } from './registry-listing.js';
 
 interface NamedQuery {
   readonly root: string;

@@ -17,8 +17,6 @@ export interface RegistryListing extends Pick<Registrations, 'registrations' | '
   readonly view: EngineView | undefined;
 }
 
-export const NO_EXPLANATION: Explanation = { unregistered: [], agent: 'unknown', filter: [] };
-
 /** Reads the registry while the engine is being read. Without a view, the registrations have no container states. */
 export async function readListing(
   session: ZooKeeperSession,

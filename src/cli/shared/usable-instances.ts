@@ -2,6 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import {
+  NO_EXPLANATION,
   describeAgentWait,
   findShortage,
   hasOnlyWorkers,
@@ -15,7 +16,7 @@ import {
 } from '../../services/registry/index.js';
 import type { Condition, ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Output } from '../output/output.js';
-import { NO_EXPLANATION, withExplanation, type RegistryListing } from './registry-listing.js';
+import { withExplanation, type RegistryListing } from './registry-listing.js';
 
 /** The time between two searches for the cause during a wait, each of which inspects containers. */
 const EXPLAIN_INTERVAL_MS = 2000;

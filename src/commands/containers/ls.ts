@@ -4,19 +4,20 @@ import { outputFlag } from '../../cli/flags/common/output.js';
 import { rootFlag, tagFilterFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { describeEmptyRegistry, type EmptyRegistry } from '../../cli/render/empty-registry.js';
-import { describeUnregistered } from '../../cli/render/unregistered.js';
+import { describeUnregistered, summarizeUnregistered } from '../../cli/render/unregistered.js';
 import { findSelectedContainer, selectRecordsOf } from '../../cli/shared/named-listing.js';
-import { NO_EXPLANATION, readListing, type RegistryListing } from '../../cli/shared/registry-listing.js';
+import { readListing, type RegistryListing } from '../../cli/shared/registry-listing.js';
 import { warnIfChrootIsMissing } from '../../cli/target/missing-chroot.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import {
-  listAllContainers,
-  listEvidentlyUnregistered,
+  NO_EXPLANATION,
+  listServiceRows,
   readRegistry,
   startAgentCommand,
   viewEngine,
   withTags,
   type Explanation,
+  type LocalLookups,
   type Registration,
   type RegistryQuery,
   type Unregistered,
@@ -83,9 +84,7 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     const ofContainer = await this.#listContainer(session, listing, query, isAll);
     if (ofContainer) return ofContainer;
     if (registrations.length === 0) await warnIfChrootIsMissing(session, this.output);
-    const found = isAll
-      ? await this.#listAll(session, listing, query)
-      : await this.#listRecords(session, listing, query);
+    const found = await this.#listRows(session, listing, query, isAll);
     const mayBeMistyped = query.service !== undefined && found.rows.length === 0 && found.unregistered.length === 0;
     // This reads every record, and only the text names the other services.
     const otherServices = mayBeMistyped && !this.output.isJson ? await listServices(session, query.root) : [];
@@ -106,7 +105,7 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     const registrations = selectRecordsOf(container, listing.registrations);
     const needsCause = isAll && registrations.length === 0;
     const found = needsCause
-      ? await this.#listAll(session, listing, { root })
+      ? await this.#listRows(session, listing, { root }, true)
       : { ...NO_EXPLANATION, rows: registrations };
     const rows = selectRecordsOf(container, found.rows);
     if (rows.length === 0) return undefined;
@@ -114,39 +113,32 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     return { ...found, rows, registrations, unregistered, otherServices: [] };
   }
 
-  async #listAll(session: ZooKeeperSession, listing: RegistryListing, query: RegistryQuery): Promise<Rows> {
-    const { view, registrations, denied } = listing;
-    // A container may have a record that cannot be read.
-    if (!view || denied.length > 0) {
-      this.output.printWarningOnce('The containers without a record cannot be determined, so they are not listed');
-      return { ...NO_EXPLANATION, rows: registrations };
-    }
-    const engine = await this.engine();
-    const identity = await this.identity.read(engine);
-    const all = await listAllContainers(session, engine, { view, registrations }, { ...query, ...identity });
-    for (const warning of describeUnregistered(all.elsewhere)) this.output.printWarningOnce(warning);
-    return all;
-  }
-
-  /** Warns about the containers that have no record. Only an empty list is worth a thorough search. */
-  async #listRecords(session: ZooKeeperSession, listing: RegistryListing, query: RegistryQuery): Promise<Rows> {
-    const rows = listing.registrations;
-    if (rows.length === 0) return { ...(await this.reportUnregistered(session, listing, query)), rows };
-    return { ...(await this.#findEvidentlyUnregistered(session, listing, query)), rows };
-  }
-
-  async #findEvidentlyUnregistered(
+  /** Also warns about the containers that have neither a record nor a row. */
+  async #listRows(
     session: ZooKeeperSession,
-    { view, registrations, denied }: RegistryListing,
+    listing: RegistryListing,
     query: RegistryQuery,
-  ): Promise<Explanation> {
-    if (!view || denied.length > 0) return NO_EXPLANATION;
-    const target = await this.targets.first();
-    const cluster = target.kind === 'ensemble' ? target.cluster : this.targets.selection.cluster;
-    const explanation = await listEvidentlyUnregistered(session, { view, registrations }, { ...query, cluster });
-    for (const warning of describeUnregistered(explanation.unregistered)) this.output.printWarningOnce(warning);
-    return explanation;
+    isAll: boolean,
+  ): Promise<Rows> {
+    const found = await listServiceRows(session, listing, { ...query, isAll }, this.#local);
+    if (isAll && found.search === 'none')
+      this.output.printWarningOnce('The containers without a record cannot be determined, so they are not listed');
+    const isSelective = isAll || query.service !== undefined;
+    const describe = isSelective ? describeUnregistered : summarizeUnregistered;
+    for (const warning of describe(found.unlisted)) this.output.printWarningOnce(warning);
+    return found;
   }
+
+  readonly #local: LocalLookups = {
+    search: async (work) => {
+      const engine = await this.engine();
+      return work(engine, await this.identity.read(engine));
+    },
+    findCluster: async () => {
+      const target = await this.targets.first();
+      return target.kind === 'ensemble' ? target.cluster : this.targets.selection.cluster;
+    },
+  };
 }
 
 async function listServices(session: ZooKeeperSession, root: string): Promise<string[]> {

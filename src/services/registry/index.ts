@@ -28,13 +28,14 @@ export {
 export { removeAutomaticHolders } from './agent/automatic-lease.js';
 export {
   explainUnregistered,
-  listEvidentlyUnregistered,
+  NO_EXPLANATION,
   type Explanation,
   type Listing,
   type Unregistered,
   type UnregisteredQuery,
 } from './agent/unregistered.js';
-export { listAllContainers, type ContainerRow } from './agent/list-all.js';
+export type { ContainerRow } from './agent/list-all.js';
+export { listServiceRows, type LocalLookups } from './agent/list-services.js';
 export { describeTags, selectEndpoints, withTags } from './records/filter-instances.js';
 export { followRegistry } from './records/follow-registry.js';
 export { findRegistryId, identifyRegistry } from './records/identify-registry.js';

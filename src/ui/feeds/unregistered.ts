@@ -1,12 +1,7 @@
 /** Warns about the containers that have no record, in the same cases as `containers ls`. */
 import { describeMissingRecord } from '../../cli/render/unregistered.js';
 import type { LookupContext } from '../../servers/sessions/index.js';
-import {
-  explainUnregistered,
-  listEvidentlyUnregistered,
-  type Listing,
-  type Unregistered,
-} from '../../services/registry/index.js';
+import { listServiceRows, type Listing, type LocalLookups, type Unregistered } from '../../services/registry/index.js';
 import type { UiContext } from '../context.js';
 
 /** A thorough search inspects every running container, so it is repeated only after this time or a change of state. */
@@ -29,33 +24,29 @@ export class UnregisteredWarnings {
     this.#ui = ui;
   }
 
-  /** Only an empty list is worth a thorough search. */
   async warn(listing: Listing, lookup: LookupContext): Promise<void> {
-    const isEmpty = listing.registrations.length === 0;
-    const unregistered = isEmpty
-      ? await this.#searchThoroughly(listing, lookup)
-      : await this.#listEvident(listing, lookup);
-    for (const entry of unregistered) lookup.warn(describeMissingRecord(entry));
+    for (const entry of await this.#list(listing, lookup)) lookup.warn(describeMissingRecord(entry));
   }
 
-  async #listEvident(listing: Listing, { session }: LookupContext): Promise<readonly Unregistered[]> {
-    const { registry: root, managedCluster } = this.#ui;
-    this.#lastSearch = undefined;
-    const query = { root, cluster: managedCluster?.name };
-    return (await listEvidentlyUnregistered(session, listing, query)).unregistered;
-  }
-
-  async #searchThoroughly(listing: Listing, { session, queryEngine }: LookupContext): Promise<readonly Unregistered[]> {
+  async #list(listing: Listing, { session, queryEngine }: LookupContext): Promise<readonly Unregistered[]> {
     const states = statesOf(listing);
     const last = this.#lastSearch;
-    if (last?.states === states && performance.now() < last.expiresAt) return last.unregistered;
-    const { registry: root, identify } = this.#ui;
-    const explanation = await queryEngine(async (engine) =>
-      explainUnregistered(session, engine, listing, { root, ...(await identify(engine)) }),
+    const isCurrent = last?.states === states && performance.now() < last.expiresAt;
+    if (isCurrent && listing.registrations.length === 0) return last.unregistered;
+    const { registry: root, managedCluster, identify } = this.#ui;
+    const local: LocalLookups = {
+      search: (work) => queryEngine(async (engine) => work(engine, await identify(engine))),
+      findCluster: async () => managedCluster?.name,
+    };
+    const { unlisted, search } = await listServiceRows(
+      session,
+      { ...listing, denied: [] },
+      { root, isAll: false },
+      local,
     );
-    if (!explanation) return [];
-    const unregistered = explanation.unregistered.filter(({ skipped }) => !skipped);
-    this.#lastSearch = { states, expiresAt: performance.now() + SEARCH_LIFETIME_MS, unregistered };
+    const unregistered = unlisted.filter(({ skipped }) => !skipped);
+    const expiresAt = performance.now() + SEARCH_LIFETIME_MS;
+    this.#lastSearch = search === 'thorough' ? { states, expiresAt, unregistered } : undefined;
     return unregistered;
   }
 }

@@ -57,6 +57,8 @@ export interface Explanation {
   readonly filter: ContainerFilter;
 }
 
+export const NO_EXPLANATION: Explanation = { unregistered: [], agent: 'unknown', filter: [] };
+
 interface Finding {
   readonly container: ContainerDetails;
   readonly entry: Unregistered;
@@ -176,7 +178,7 @@ export async function listEvidentlyUnregistered(
     if (cause === undefined && !isKnownOwn(container)) return [];
     return [{ container: container.name, service, cause: cause ?? NO_AGENT }];
   });
-  if (unregistered.length === 0) return { unregistered, agent: 'unknown', filter: [] };
+  if (unregistered.length === 0) return NO_EXPLANATION;
   const agent = await findAgent(session, view.engine.id, query.root);
   const matching = view.containers.filter((container) => findFilterMismatch(container, agent.filter) === undefined);
   const isReported = ({ container, cause }: Unregistered): boolean =>
