@@ -4,8 +4,8 @@ import { readdir, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { messageOf, ZkdError } from '../../../errors.js';
+import { detectGzip } from '../../../runtime/streams/detect-gzip.js';
 import type { Bytes } from '../../../runtime/streams/tar.js';
-import { untilAborted } from '../../../runtime/streams/until-aborted.js';
 import type { DataLocation } from '../../../servers/access/index.js';
 import {
   decompress,
@@ -20,11 +20,22 @@ import { ignoreError, logIgnoredError } from '../../../runtime/ignore-error.js';
 
 /** Smaller chunks cost more time, and larger ones keep more transactions in memory at once. */
 const CHUNK_BYTES = 256 * 1024;
+/** gzip can expand a chunk a thousandfold, and a signal is noticed only between two chunks. */
+const GZIP_CHUNK_BYTES = 16 * 1024;
 
 const unreadableError = (path: string, cause: unknown): ZkdError =>
   new ZkdError('usage', `The ZooKeeper data in "${path}" cannot be read: ${messageOf(cause)}`, { cause });
 
-const read = (path: string, signal: AbortSignal): Bytes => untilAborted(readChunks(path), signal);
+async function* read(path: string, signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
+  const { isGzip, bytes } = await detectGzip(readChunks(path));
+  const size = isGzip ? GZIP_CHUNK_BYTES : CHUNK_BYTES;
+  for await (const chunk of bytes) {
+    for (let start = 0; start < chunk.length; start += size) {
+      signal.throwIfAborted();
+      yield chunk.subarray(start, start + size);
+    }
+  }
+}
 
 async function* readChunks(path: string): AsyncGenerator<Uint8Array, void, undefined> {
   try {
