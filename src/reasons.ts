@@ -74,10 +74,13 @@ export type ProbeFailure =
 
 type EnsembleReason =
   | 'claimed'
+  | 'ensemble-not-chosen'
   | 'lost-record'
+  | 'no-ensembles'
   | 'no-session'
   | 'no-such-ensemble'
   | 'no-such-member'
+  | 'not-managed'
   | 'not-reloaded'
   | 'out-of-reach'
   | 'unfinished-adoption'
@@ -103,7 +106,7 @@ type DataReason =
   | 'out-of-memory'
   | 'no-key';
 type TreeReason = 'no-quota' | 'nested-quota' | 'invalid-quota' | 'invalid-folder';
-type RegistryReason = 'not-registered' | 'superseded';
+type RegistryReason = 'network-not-chosen' | 'not-registered' | 'superseded';
 type DeliveryReason = 'failed-with-file' | 'gone' | 'no-agent' | 'unfinished-rollout' | 'unknown-user' | 'unwell';
 /** A command has stopped, because it may no longer hold the lease for its changes. */
 type LeaseReason = 'lease-lost';
@@ -116,6 +119,9 @@ type ModuleReason =
   | DataReason
   | RegistryReason
   | DeliveryReason;
+
+/** Why `--docker` selects no servers. */
+type ServerSearchReason = 'no-servers' | 'servers-not-chosen';
 
 /** The tunnel to the servers is broken, so nothing is known about them. */
 type TunnelReason = 'tunnel-failed';
@@ -134,6 +140,7 @@ export type Reason =
   | EngineErrorReason
   | SessionReason
   | ProbeFailure
+  | ServerSearchReason
   | TunnelReason
   | KubernetesReason
   | TreeReason

@@ -2,7 +2,7 @@
 import { APP_LABEL, explicitName } from '../../cluster/index.js';
 import type { UpContext } from '../../cluster/index.js';
 import type { ActionContext } from '../../action-context.js';
-import { ZkdError } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { ZkdCommand, type ParsedValues } from './base-command.js';
 import type { Failure } from '../failure.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -38,7 +38,7 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
 
   protected override async toFailure(error: Error): Promise<Failure<Suggestion>> {
     const { invocation, argv, context, output } = this;
-    const mayBeAboutTarget = !(error instanceof ZkdError) || 'remote' in error.details;
+    const mayBeAboutTarget = !(error instanceof ZkdError) || hasReason(error, 'not-managed');
     if (invocation.accepts('docker') || !mayBeAboutTarget) return super.toFailure(error);
     const { explainManagedOnly } = await import('../hints/managed-only.js');
     const explained = await explainManagedOnly(error, {

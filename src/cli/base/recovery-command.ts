@@ -99,7 +99,7 @@ export abstract class RecoveryCommand<Result extends object> extends ClusterComm
       'zkd does not change servers that it does not manage, but it can write a script that does',
       {
         suggestions: ['Run the same command with --runbook recover.sh'],
-        details: { remote: remote?.name },
+        details: { remote: remote?.name, reason: 'not-managed' },
       },
     );
   }

@@ -1,6 +1,6 @@
 /** Converts the error of a command into a failure with hints. Each kind of hint loads only when it can apply. */
 import type { Engine } from '../../engine/index.js';
-import { ZkdError } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { toFailure, type Failure } from '../failure.js';
 import type { UsedVariable } from '../input/invocation.js';
@@ -27,7 +27,7 @@ export async function explainFailure(error: Error, call: FailedCall): Promise<Fa
 }
 
 async function explainMissingEnsemble(error: Error, call: FailedCall): Promise<Error> {
-  if (!(error instanceof ZkdError) || !('cluster' in error.details || 'clusters' in error.details)) return error;
+  if (!(error instanceof ZkdError) || !hasReason(error, 'no-such-ensemble', 'no-ensembles')) return error;
   const engine = await call.peekEngine();
   if (!engine) return error;
   const { explainContainerName } = await import('./member-container.js');

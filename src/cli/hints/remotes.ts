@@ -1,5 +1,5 @@
 /** Adds what zkd knows about remotes to the suggestions of an error. */
-import type { ZkdError } from '../../errors.js';
+import { hasReason, type ZkdError } from '../../errors.js';
 import { listRemotes, type Remote } from '../../servers/remotes/index.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
@@ -26,8 +26,7 @@ export function listRemoteNames(env: NodeJS.ProcessEnv): string[] {
 
 /** Suggests a remote with a similar name if the ensemble that the user has named cannot be found. */
 export function suggestSimilarRemote(error: ZkdError, name: string, env: NodeJS.ProcessEnv): ZkdError {
-  const isNotFound = error.code === 'not-found' && 'cluster' in error.details;
-  if (!isNotFound && error.code !== 'engine-unavailable') return error;
+  if (!hasReason(error, 'no-such-ensemble') && error.code !== 'engine-unavailable') return error;
   const [similar] = findSimilarWords(name, listRemoteNames(env));
   if (similar === undefined) return error;
   return error.with({ suggestions: [`Did you mean the remote "${similar}"?`, ...error.suggestions] });
@@ -35,8 +34,8 @@ export function suggestSimilarRemote(error: ZkdError, name: string, env: NodeJS.
 
 /** Replaces the advice to select another engine or other containers, which cannot be combined with a remote. */
 export function explainMissingContainers(error: ZkdError, { name, docker }: Remote): ZkdError {
-  const { code, details } = error;
-  if (!docker || (code !== 'engine-unavailable' && !('docker' in details))) return error;
+  const isAboutContainers = hasReason(error, 'no-servers', 'servers-not-chosen');
+  if (!docker || (error.code !== 'engine-unavailable' && !isAboutContainers)) return error;
   const origin = `Remote "${name}" selects ${docker.name} ${describeEngine(docker.engine)}`;
   return error.with({
     message: `${error.message}\n${origin}`,

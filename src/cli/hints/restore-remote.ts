@@ -15,7 +15,7 @@ export function remoteTargetError(name: string, file: string | undefined): ZkdEr
         advice`To write a tree from a backup into the remote: ${writeTree}`,
         'To open the data in an ensemble on this engine, run the same command with another name',
       ],
-      details: { remote: name },
+      details: { remote: name, reason: 'not-managed' },
     },
   );
 }
@@ -24,6 +24,6 @@ export function remoteSourceError(name: string): ZkdError {
   const backUp = cmd`zkd cluster backup ${name} ${`${name}.tar.gz`}`;
   return new ZkdError('usage', `"${name}" is a remote, and --from-cluster reads only ensembles on this engine`, {
     suggestions: [advice`Back it up, and then pass the file in place of --from-cluster: ${backUp}`],
-    details: { remote: name },
+    details: { remote: name, reason: 'not-managed' },
   });
 }

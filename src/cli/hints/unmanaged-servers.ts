@@ -14,8 +14,8 @@ export async function suggestUnmanagedServers(
   command: CommandSummary & { readonly argv: readonly string[] },
   engine: Engine,
 ): Promise<ZkdError> {
-  const { clusters, cluster } = error.details;
-  const isEngineEmpty = Array.isArray(clusters) && clusters.length === 0;
+  const { cluster } = error.details;
+  const isEngineEmpty = hasReason(error, 'no-ensembles');
   if (!isEngineEmpty && !hasReason(error, 'no-such-ensemble')) return error;
   const groups = await listServerGroups(engine).catch(ignoreError('The error needs no hint', { fallback: [] }));
   const singles = groups.flatMap(({ containers }) => containers.map((name) => ({ name, containers: [name] })));

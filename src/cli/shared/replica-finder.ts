@@ -36,9 +36,7 @@ interface FinderContext {
 
 /** Whether ZooKeeper is down or gone. The containers of a service may outlive their ensemble. */
 function isOutage(error: unknown): boolean {
-  const ensembles = error instanceof ZkdError ? error.details['clusters'] : undefined;
-  const hasNoEnsemble = Array.isArray(ensembles) && ensembles.length === 0;
-  return hasNoEnsemble || hasCode(error, 'zookeeper-unavailable') || hasReason(error, 'no-such-ensemble');
+  return hasCode(error, 'zookeeper-unavailable') || hasReason(error, 'no-ensembles', 'no-such-ensemble');
 }
 
 export class ReplicaFinder {

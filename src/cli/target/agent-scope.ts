@@ -92,6 +92,6 @@ function requireOneEnsemble(agents: DetachedAgent[]): DetachedAgent[] {
   if (new Set(clusters).size <= 1) return agents;
   throw new ZkdError('usage', `Several ensembles have a detached agent: choose one of ${clusters.join(', ')}`, {
     suggestions: clusters.map((name) => cmd`--cluster ${name}`),
-    details: { clusters },
+    details: { clusters, reason: 'ensemble-not-chosen' },
   });
 }

@@ -36,7 +36,7 @@ export async function findEnsembleAt(connect: ConnectTarget, context: TargetCont
   const owners = [...ensembles.map((name) => `ensemble "${name}"`), ...(isShared ? ['another container'] : [])];
   throw new ZkdError('usage', `ZKD_CONNECT has an address of ${owners.join(', and of ')}`, {
     suggestions: [...ensembles.map((name) => cmd`--cluster ${name}`), suggestConnectFlag(connect)],
-    details: { clusters: ensembles },
+    details: { clusters: ensembles, reason: 'ensemble-not-chosen' },
   });
 }
 
@@ -83,7 +83,7 @@ export function otherServersError(cluster: string, connect: ConnectTarget): ZkdE
     `ZKD_CLUSTER is "${cluster}", but ZKD_CONNECT (${address}) does not select that ensemble`,
     {
       suggestions: [advice`To work on "${cluster}", add ${cmd`--cluster ${cluster}`}`, suggestConnectFlag(connect)],
-      details: { clusters: [cluster] },
+      details: { clusters: [cluster], reason: 'ensemble-not-chosen' },
     },
   );
 }

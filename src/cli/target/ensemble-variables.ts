@@ -64,6 +64,6 @@ export function variableConflictError({ owner, cluster, chroot, side }: Variable
       : `set ${connectVariable} to its addresses, followed by the chroot ${chroot}`;
   return new ZkdError('usage', message, {
     suggestions: [`To work on "${cluster}", ${useCluster}`, `To work on "${owner}", run: unset ${clusterVariable}`],
-    details: { clusters: [owner, cluster] },
+    details: { clusters: [owner, cluster], reason: 'ensemble-not-chosen' },
   });
 }

@@ -145,6 +145,6 @@ export function rejectRemote(name: string, env: NodeJS.ProcessEnv): void {
       'For an ensemble on this engine, use another name',
       advice`To use this name for an ensemble, remove the remote: ${cmd`zkd remote rm ${name}`}`,
     ],
-    details: { remote: name },
+    details: { remote: name, reason: 'not-managed' },
   });
 }

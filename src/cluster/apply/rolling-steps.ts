@@ -34,6 +34,12 @@ export function createRollingSteps(
     return verifyMembers(engine, view, probeOptions);
   };
   const finished: number[] = [];
+  // An error keeps its own reason, such as `port-taken`, so that cannot tell whether it already describes the progress.
+  let hasStopped = false;
+  const stopWith = <T>(error: T): T => {
+    hasStopped = true;
+    return error;
+  };
   return {
     outages: [],
     finished,
@@ -48,7 +54,9 @@ export function createRollingSteps(
       const ensemble = knownView ?? (await verifyEnsemble());
       if (!mayCopyDisputedData(ensemble.members, [id])) return;
       const readiness = evaluateReadiness(ensemble.members, { level: 'same-data' });
-      throw rollStoppedError(request, { finished, failed: null }, id, { ensemble, readiness, outcome: 'hopeless' });
+      throw stopWith(
+        rollStoppedError(request, { finished, failed: null }, id, { ensemble, readiness, outcome: 'hopeless' }),
+      );
     },
     async serves(id) {
       if (isForced) return false;
@@ -57,12 +65,12 @@ export function createRollingSteps(
       return mayQuorumDependOn(id, members);
     },
     notReadyError: (when, member, result) =>
-      rollStoppedError(request, { finished, failed: when === 'after' ? member : null }, member, result),
-    startFailedError: (member, error) => startFailedError(request, { finished, failed: member }, error),
+      stopWith(rollStoppedError(request, { finished, failed: when === 'after' ? member : null }, member, result)),
+    startFailedError: (member, error) => stopWith(startFailedError(request, { finished, failed: member }, error)),
     explainFailure(error, result) {
       if (!(error instanceof ZkdError) || request.order.length === 0 || signal.aborted) return error;
       // After a conflict, another process decides what happens to the members.
-      if ('remaining' in error.details || hasCode(error, 'conflict')) return error;
+      if (hasStopped || hasCode(error, 'conflict')) return error;
       return withRollProgress(error, request, { finished, failed: null, result });
     },
   };

@@ -59,19 +59,19 @@ export async function selectCluster(engine: () => Promise<Engine>, selection: Se
     if (names.length === 0 || names.includes(DEFAULT_CLUSTER)) return DEFAULT_CLUSTER;
     throw new ZkdError('usage', `No ensemble was specified: choose one of ${names.join(', ')}`, {
       suggestions: ['--cluster NAME'],
-      details: { clusters: names },
+      details: { clusters: names, reason: 'ensemble-not-chosen' },
     });
   }
   if (only !== undefined && names.length === 1) return only;
   if (only === undefined)
     throw new ZkdError('usage', 'There is no ensemble on this engine', {
       suggestions: [await suggestFirstEnsemble(await engine())],
-      details: { clusters: [] },
+      details: { clusters: [], reason: 'no-ensembles' },
     });
   if (selection.prompt) return selection.prompt(names);
   throw new ZkdError('usage', `There are several ensembles: choose one of ${names.join(', ')}`, {
     suggestions: ['--cluster NAME', 'To select one for all commands in this shell: export ZKD_CLUSTER=NAME'],
-    details: { clusters: names },
+    details: { clusters: names, reason: 'ensemble-not-chosen' },
   });
 }
 

@@ -114,9 +114,8 @@ The command removes nothing if a name is unknown, and waits for rollouts of the 
     const target = await this.targets.first().catch(async (error: unknown) => {
       if (!(error instanceof ZkdError)) throw error;
       // The usual suggestions would turn this removal to the ZooKeeper of another project.
-      if (error.code === 'not-found' && 'docker' in error.details)
-        throw error.with({ suggestions: services.map(suggestDocker) });
-      if (!('clusters' in error.details)) throw error;
+      if (hasReason(error, 'no-servers')) throw error.with({ suggestions: services.map(suggestDocker) });
+      if (!hasReason(error, 'no-ensembles', 'ensemble-not-chosen')) throw error;
       const owners = await suggestOwners(services, engine);
       throw owners.length > 0 ? error.with({ suggestions: owners }) : error;
     });

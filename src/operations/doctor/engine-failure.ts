@@ -1,6 +1,6 @@
 /** Reports an engine that has failed before the doctor could read anything. Pure. */
 import { fail } from './finding.js';
-import { hasCode, hasReason, ZkdError } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { FULL_ENGINE_DISK } from './causes/container.js';
 import type { Report } from './report.js';
 
@@ -9,7 +9,7 @@ const BYPASS_ENGINE =
 
 /** Builds the report for an engine that fails before zkd has found the servers. Throws any other error again. */
 export function reportEngineFailure(error: unknown): Report {
-  if (!(error instanceof ZkdError) || !('engine' in error.details) || !hasCode(error, 'failure')) throw error;
+  if (!(error instanceof ZkdError) || !hasReason(error, 'disk-full', 'other')) throw error;
   const known = hasReason(error, 'disk-full') ? FULL_ENGINE_DISK : undefined;
   const nextSteps = known?.fixes ?? [BYPASS_ENGINE];
   return {

@@ -22,7 +22,7 @@ export async function notFoundError(
   request: Request,
 ): Promise<ZkdError> {
   const { name } = request;
-  const details = { docker: name };
+  const details = { docker: name, reason: 'no-servers' } as const;
   const namesakes = all.filter(({ labels }) => labels[COMPOSE_LABEL.service] === name);
   const services = [...new Set(namesakes.flatMap((container) => serviceOf(container) ?? []))].sort();
   if (!match && services.length > 0) {
@@ -56,7 +56,7 @@ function stoppedError(match: NameMatch & Selection, request: Request): ZkdError 
       ...(problem?.fix ? [problem.fix] : []),
       'zkd also finds a server by its process, once that runs',
     ],
-    details: { docker: request.name },
+    details: { docker: request.name, reason: 'no-servers' },
   });
 }
 
@@ -64,7 +64,7 @@ export function severalPortsError({ container, clientPorts = [] }: ContainerServ
   const name = serviceOf(container) ?? container.name;
   return new ZkdError('usage', `Container "${container.name}" runs several servers: choose one`, {
     suggestions: clientPorts.map((port) => suggestChoice(`port ${port}`, `${name}:${port}`, request)),
-    details: { docker: request.name },
+    details: { docker: request.name, reason: 'servers-not-chosen' },
   });
 }
 
@@ -78,7 +78,7 @@ function describeUnknownName(name: string): string {
 export function severalProjectsError(choices: readonly Choice[], request: Request): ZkdError {
   return new ZkdError('usage', 'Compose has started several projects from this folder: choose one', {
     suggestions: choices.map(({ name, description }) => suggestChoice(description, name, request)),
-    details: { docker: request.name },
+    details: { docker: request.name, reason: 'servers-not-chosen' },
   });
 }
 
@@ -92,7 +92,7 @@ export function ambiguousNameError({ id }: ContainerDetails, request: Request): 
       suggestChoice('the project', `${name}/`, request),
       suggestChoice('the container', id.slice(0, 12), request),
     ],
-    details: { docker: name },
+    details: { docker: name, reason: 'servers-not-chosen' },
   });
 }
 
@@ -110,7 +110,7 @@ export function severalEnsemblesError(
   });
   return new ZkdError('usage', `The servers of ${description} do not list each other as members: choose one`, {
     suggestions,
-    details: { docker: request.name, ensembles },
+    details: { docker: request.name, ensembles, reason: 'servers-not-chosen' },
   });
 }
 

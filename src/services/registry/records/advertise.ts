@@ -78,7 +78,7 @@ function networkAddress(
       `Container "${name}" is on several networks: choose the one to register with --network`,
       {
         suggestions: names.map((network) => cmd`--network ${network}`),
-        details: { container: name, networks: names },
+        details: { container: name, networks: names, reason: 'network-not-chosen' },
       },
     );
   }

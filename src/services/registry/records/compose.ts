@@ -24,6 +24,6 @@ export async function fullNetworkName(engine: Engine, network: string): Promise<
   if (names.includes(own)) return own;
   throw new ZkdError('usage', `Several compose projects have a network "${network}"`, {
     suggestions: names.map((name) => cmd`--network ${name}`),
-    details: { networks: names },
+    details: { networks: names, reason: 'network-not-chosen' },
   });
 }

@@ -1,7 +1,7 @@
 /** Determines the records that a container should have in its current state. Pure. */
 import { networkName, parseContainerName } from '../../../cluster/index.js';
 import type { ContainerDetails, ContainerSummary, EngineIdentity, ExposedPort } from '../../../engine/index.js';
-import { messageOf, ZkdError } from '../../../errors.js';
+import { hasReason, messageOf } from '../../../errors.js';
 import { serviceAddress, type AdvertiseMode } from './advertise.js';
 import { findFilterMismatch, type ContainerFilter } from './container-filter.js';
 import { findExclusion, type Exclusion, type SelectedRegistry } from './container-owner.js';
@@ -219,8 +219,7 @@ function recordOf(
 
 /** Rewords an error of `containers register` as a cause, which follows the container's name. */
 function describeAddressError(error: unknown, name: string): string {
-  const needsNetwork = error instanceof ZkdError && error.code === 'usage' && 'networks' in error.details;
-  if (needsNetwork)
+  if (hasReason(error, 'network-not-chosen'))
     return `it is on several networks: set the label ${SERVICE_LABEL.network}, or start the agent with --network`;
   return messageOf(error).replace(`Container "${name}"`, 'it');
 }
