@@ -38,8 +38,12 @@ const lineAt = (text: string, offset: number): number => splitLines(text.slice(0
 
 function inspect(text: string, options: ParseOptions): Findings {
   const findings: Findings = {};
-  const onError = (_: unknown, offset: number): void => void (findings.error ??= offset);
-  const onComment = (offset: number): void => void (findings.comment ??= offset);
+  const onError = (_: unknown, offset: number): void => {
+    findings.error ??= offset;
+  };
+  const onComment = (offset: number): void => {
+    findings.comment ??= offset;
+  };
   try {
     visit(text, { onError, onComment }, options);
   } catch (error) {
