@@ -8,6 +8,7 @@ import {
   NO_EXPLANATION,
   explainUnregistered,
   findOwnName,
+  mayBeDefaultName,
   viewEngine,
   type AgentPresence,
   type EngineView,
@@ -58,6 +59,7 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
 
   /** Returns the name of the ensemble's own replica if this is its default name, and otherwise the name itself. */
   protected readonly findOwnName = async (name: string): Promise<string> => {
+    if (!mayBeDefaultName(name)) return name;
     const engine = await this.engine();
     const { cluster } = await this.identity.read(engine);
     return findOwnName(name, cluster, engine);

@@ -109,6 +109,7 @@ export {
   findOwnName,
   hasDefaultName,
   hasFallbackName,
+  mayBeDefaultName,
   renameReplica,
 } from './records/fallback-names.js';
 export {

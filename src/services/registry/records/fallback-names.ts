@@ -34,9 +34,11 @@ export function preferOwnName(name: string, cluster: string | undefined, contain
   return own?.name ?? name;
 }
 
+export const mayBeDefaultName = (name: string): boolean => /^[\w.-]+-\d+$/.test(name);
+
 /** Works like {@link preferOwnName}. It queries the engine only if the name can be that of a replica. */
 export async function findOwnName(name: string, cluster: string | undefined, engine: Engine): Promise<string> {
-  if (cluster === undefined || !/^[\w.-]+-\d+$/.test(name)) return name;
+  if (cluster === undefined || !mayBeDefaultName(name)) return name;
   const container = await engine.findContainer(fallbackName(cluster, name));
   return preferOwnName(name, cluster, container ? [container] : []);
 }
