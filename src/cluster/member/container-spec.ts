@@ -59,6 +59,8 @@ function javaOptions(settings: Settings, heapMib: number): string {
     `-Djava.security.properties=${JAVA_SECURITY}`,
     // A server that continues with a full heap can lose a write, and the "kill -9" of zkServer.sh cannot kill PID 1.
     '-XX:+ExitOnOutOfMemoryError',
+    // zkServer.sh asks for a dump, which is as large as the heap and delays the exit. A path for it asks for one too.
+    ...(userOptions?.includes('-XX:HeapDumpPath=') ? [] : ['-XX:-HeapDumpOnOutOfMemoryError']),
     // Without this option, Netty would reserve 60 MB more.
     ...(secure ? ['-Dio.netty.allocator.maxOrder=7'] : []),
     // Without digests, ZooKeeper 3.9 would mistake the digest in an older snapshot for the last zxid, and not start.

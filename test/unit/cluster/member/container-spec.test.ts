@@ -32,7 +32,7 @@ describe('the container of a member', () => {
           'server.1=zkd-zk-1:2888:3888:participant;zkd-zk-1:2181 server.2=zkd-zk-2:2888:3888:participant;zkd-zk-2:2182 server.3=zkd-zk-3:2888:3888:participant;zkd-zk-3:2183',
         ZK_SERVER_HEAP: '256',
         SERVER_JVMFLAGS:
-          '-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -Xms64m -XX:MetaspaceSize=64m -Djava.security.properties=/conf/java.security -XX:+ExitOnOutOfMemoryError',
+          '-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -Xms64m -XX:MetaspaceSize=64m -Djava.security.properties=/conf/java.security -XX:+ExitOnOutOfMemoryError -XX:-HeapDumpOnOutOfMemoryError',
         JMXDISABLE: 'true',
         HOSTALIASES: '/conf/zkd-host-aliases',
       },
@@ -84,6 +84,14 @@ describe('the container of a member', () => {
     const { env } = specOf({ set: { 'digest.enabled': 'false' } });
     expect(env?.['SERVER_JVMFLAGS']).toContain('-Dzookeeper.serializeLastProcessedZxid.enabled=false');
   });
+
+  it.each(['-XX:+HeapDumpOnOutOfMemoryError', '-XX:HeapDumpPath=/data'])(
+    'writes a heap dump with %s',
+    (javaOptions) => {
+      const options = `-XX:+HeapDumpOnOutOfMemoryError ${specOf({ javaOptions }).env?.['SERVER_JVMFLAGS']}`;
+      expect(options.match(/[+-]HeapDumpOnOutOfMemoryError/g)?.at(-1)).toBe('+HeapDumpOnOutOfMemoryError');
+    },
+  );
 
   it('is tuned for a fast start only up to a heap of 1g', () => {
     const quick = { SERVER_JVMFLAGS: expect.stringContaining('-XX:+UseSerialGC') as string };
