@@ -72,7 +72,7 @@ export function hiddenDataError(path: string): ZkdError {
 }
 
 /** Returns an object that behaves like `target`, except for the given members. */
-function override<Target extends object>(target: Target, members: Partial<Target>): Target {
+export function override<Target extends object>(target: Target, members: Partial<Target>): Target {
   return new Proxy(target, {
     get(_, name) {
       if (Object.hasOwn(members, name)) return members[name as keyof Target];
@@ -81,6 +81,13 @@ function override<Target extends object>(target: Target, members: Partial<Target
       return typeof value === 'function' ? (value.bind(target) as unknown) : value;
     },
   });
+}
+
+/** Whether the ACLs from a path up to the root hide data that has just been read at or below that path. */
+export async function hidesData(session: ZooKeeperSession, path: string): Promise<boolean> {
+  const acls = await readAclsToRoot(session, path);
+  // If the znode was deleted after it was read, its ACL is unknown.
+  return isSecretUnder(acls.map((acl) => acl ?? undefined));
 }
 
 const withoutData = (node: NodeData): NodeData => ({ ...node, data: Buffer.alloc(0) });
@@ -92,9 +99,7 @@ function filterSession(
 ): ZooKeeperSession {
   const filterData = async (path: string, node: NodeData): Promise<NodeData> => {
     if (showsSecrets || node.data.length === 0) return node;
-    const acls = await readAclsToRoot(session, path);
-    // If the znode was deleted after it was read, its ACL is unknown.
-    return isSecretUnder(acls.map((acl) => acl ?? undefined)) ? replaceSecret(node) : node;
+    return (await hidesData(session, path)) ? replaceSecret(node) : node;
   };
   const members: Omit<ZooKeeperSession, HarmlessMember> = {
     get: async (path, options) => filterData(path, await session.get(path, options)),

@@ -61,7 +61,7 @@ export const uiBenches = ({ ensemble: { up, remove, name }, rounds, nodes, zkdSc
       await fill('127.0.0.1:24181', count);
       return await compareSeveral({
         comparisons: [
-          { name: `ui, export of ${count} znodes`, baseline: 'znode export' },
+          { name: `ui, export of ${count} znodes`, baseline: 'znode export', goal: 1.2 },
           { name: `ui, export of ${count} znodes, most memory`, baseline: 'znode export', goal: 2, unit: 'MB' },
         ],
         rounds: rounds(3),

@@ -1,18 +1,17 @@
 /**
- * Sends the export of a tree. The session shows secret data as empty and has no password hashes, so an export with
+ * Sends the export of a tree. The filter empties secret data and removes password hashes, so an export with
  * either would look complete, and be useless. It therefore fails at the first such znode.
  */
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../errors.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { absolutePath, exportTree, isWithin, type LiveRecord, type SourceParent } from '../../znodes/index.js';
+import { absolutePath, exportTree, isWithin, type SourceParent } from '../../znodes/index.js';
 import { maskDigests, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { fileNameOf } from '../files.js';
 import { hiddenDataError, isDataHidden } from '../secret-filter.js';
+import { BatchFilter, type Records } from './batch-filter.js';
 import type { Download } from './download.js';
-
-type Records = AsyncGenerator<LiveRecord, void, undefined>;
 
 const USE_CREDENTIALS = 'Run the command below, with credentials that have the read and admin permissions';
 
@@ -46,7 +45,7 @@ async function* requireComplete(records: Records, root: string, session: ZooKeep
       yield record;
       continue;
     }
-    // The filter also hides the data of a znode that was deleted before its ACL was read.
+    // The filter also hides the data of a znode that was deleted before the ACLs were read.
     const current = await session.exists(path);
     if (path === root || current?.czxid === stat.czxid) throw hiddenDataError(path);
     deletedPath = path;
@@ -64,10 +63,16 @@ export function downloadExport(root: string): Download {
   return {
     fileName,
     command: cmd`zkd znode export ${root} ${fileName}`,
-    async run({ session, readZxid, signal, send }) {
-      const write = (text: string, nodes: number): Promise<void> => send({ text, nodes });
-      const filter = (records: Records): Records => requireComplete(records, root, session);
-      const { nodes, bytes } = await exportTree(session, root, write, { filter, filterParent, readZxid, signal });
+    async run({ session, showsSecrets, readZxid, signal, send }) {
+      const write = (text: string, nodes: number): Promise<void> => {
+        signal.throwIfAborted();
+        return send({ text, nodes });
+      };
+      const secrets = new BatchFilter(session);
+      const filter = (records: Records): Records =>
+        requireComplete(showsSecrets ? records : secrets.hideSecrets(records, root), root, session);
+      const options = { filter, filterParent, readZxid, signal };
+      const { nodes, bytes } = await exportTree(secrets.session, root, write, options);
       return `${formatNodeCount(nodes)}, ${formatCount(bytes, 'byte')} of data`;
     },
   };

@@ -25,6 +25,7 @@ export type DownloadMessage =
 export interface DownloadContext {
   /** A session that hides secrets. */
   readonly session: ZooKeeperSession;
+  readonly showsSecrets: boolean;
   readonly readZxid: () => Promise<string | null>;
   readonly signal: AbortSignal;
   /** Resolves when the browser can take the next part. */

@@ -25,7 +25,8 @@ async function runDownload({ run }: Download, ui: UiContext, { send, signal }: T
   const { session, connection } = await ui.connect();
   try {
     await session.sync('/');
-    return await run({ session, readZxid: () => connection.readZxid(signal), signal, send });
+    const { showsSecrets } = ui;
+    return await run({ session, showsSecrets, readZxid: () => connection.readZxid(signal), signal, send });
   } finally {
     await session.close();
   }

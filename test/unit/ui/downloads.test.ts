@@ -3,15 +3,18 @@ import { gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Suggestion } from '../../../src/runtime/text/suggestion.js';
 import type { UiContext } from '../../../src/ui/context.js';
+import { BatchFilter, type Records } from '../../../src/ui/downloads/batch-filter.js';
 import type { DownloadMessage, DownloadRequest } from '../../../src/ui/downloads/download.js';
 import { selectDownload, sendDownload } from '../../../src/ui/downloads/send-download.js';
 import { fileNameOf } from '../../../src/ui/files.js';
 import { withSecretFilter } from '../../../src/ui/secret-filter.js';
+import { readTree } from '../../../src/znodes/transfer/read-tree.js';
 import { digestId, parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { createConfigurationWorld } from '../../support/worlds/configuration-world.js';
 
 const OPS = digestId('ops:password');
 const CLOSED = parseAcl(`digest:${OPS}:cdrwa`);
+const SECRET = Buffer.from('secret');
 const EXPORT = { kind: 'export', path: '/app' } as const;
 
 let world: Awaited<ReturnType<typeof createConfigurationWorld>>;
@@ -48,6 +51,16 @@ async function download(request: DownloadRequest, { showsSecrets = false, cancel
 
 const pathsIn = (text: string): string[] => Array.from(text.matchAll(/^{"path":"(.*?)"/gm), ([, path = '']) => path);
 const problemWith = (text: string) => ({ problem: { message: expect.stringContaining(text) as string } });
+
+/** Calls `act` before the server handles the nth read of an ACL. */
+function onAclRead(znode: string, nth: number, act: () => void): void {
+  let reads = 0;
+  world.server.onRequest = ({ method, path }) => {
+    if (method !== 'getAcl' || path !== znode) return;
+    reads += 1;
+    if (reads === nth) act();
+  };
+}
 
 describe('a download', () => {
   it('sends compressed data as it is stored, and names its command', async () => {
@@ -103,17 +116,43 @@ describe('an export', () => {
     expect((await download(EXPORT)).last).toMatchObject({ fileName: 'app.jsonl' });
   });
 
-  it('leaves out a znode that is deleted between the read of its data and the check for secrets', async () => {
-    let aclReads = 0;
-    world.server.onRequest = ({ method, path }) => {
-      if (method !== 'getAcl' || path !== '/app/a') return;
-      aclReads += 1;
-      if (aclReads === 2) world.server.remove('/app/a');
-    };
+  it('leaves out the znodes of a parent that is deleted between the read of their data and the check', async () => {
+    world.server.put('/app/a/child', { data: 'child' });
+    onAclRead('/app/a', 2, () => {
+      world.server.remove('/app/a/child');
+      world.server.remove('/app/a');
+    });
     const { text, last } = await download(EXPORT);
-    expect(aclReads).toBe(2);
-    expect(pathsIn(text)).toEqual(['/', '/b']);
+    expect(pathsIn(text)).toEqual(['/', '/a', '/b']);
     expect(last).toMatchObject({ fileName: 'app.jsonl' });
+  });
+
+  it('fails if a parent is closed while its children are read', async () => {
+    world.server.onRequest = async ({ method, path }) => {
+      if (method === 'get' && path === '/app/b') await world.session.setAcl('/app', CLOSED);
+    };
+    const { last, all } = await download(EXPORT);
+    expect(last).toMatchObject(problemWith('"/app/a" is hidden'));
+    expect(all).not.toContain('data of /app/');
+  });
+
+  it('has a filter that hides the data of a znode with a closed ACL', async () => {
+    await world.session.setAcl('/app/b', CLOSED);
+    const filter = new BatchFilter(world.session);
+    const records = filter.hideSecrets(readTree(filter.session, '/app'), '/app');
+    const texts: string[] = [];
+    for await (const { data } of records) texts.push(String(data));
+    expect(texts).toEqual(['data of /app', 'data of /app/a', '']);
+  });
+
+  it('reads about one ACL for each znode', async () => {
+    for (let index = 0; index < 100; index += 1) world.server.put(`/app/a/${index}`, { data: 'x' });
+    let aclReads = 0;
+    world.server.onRequest = ({ method }) => {
+      if (method === 'getAcl') aclReads += 1;
+    };
+    expect(pathsIn((await download(EXPORT)).text)).toHaveLength(103);
+    expect(aclReads).toBeLessThan(110);
   });
 
   it('stops reading when the browser closes the connection', async () => {
@@ -123,6 +162,24 @@ describe('an export', () => {
     expect(last).toHaveProperty('problem');
     expect(sessions.map(({ state }) => state)).toEqual(['closed']);
   });
+});
+
+it.each([
+  ['closed', () => world.session.setAcl('/app/a', CLOSED)],
+  [
+    'recreated',
+    () => world.session.delete('/app/a').then(() => world.session.create('/app/a', SECRET, { acl: CLOSED })),
+  ],
+])('the filter for batches does not trust the ACL from before a znode was %s', async (_, change) => {
+  const filter = new BatchFilter(world.session);
+  const { acl } = await filter.session.getAcl('/app/a');
+  await change();
+  async function* walk(): Records {
+    const { data, stat } = await filter.session.get('/app/a');
+    yield { path: '/a', data, acl, stat, kind: stat.kind, ttlMs: null };
+  }
+  const { value } = await filter.hideSecrets(walk(), '/app').next();
+  expect(value?.data).toHaveLength(0);
 });
 
 it.each([
