@@ -9,6 +9,8 @@ export interface Machine {
   readonly home: string;
   /** Default: the system that zkd runs on. */
   readonly platform?: NodeJS.Platform;
+  /** The folder in which the relative path of a socket starts. Default: the working folder of this process. */
+  readonly workingFolder?: string;
   /** Returns the text of a file, or undefined if it does not exist. May throw if it is unreadable. */
   readFile(path: string): string | undefined;
   exists(path: string): boolean;

@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { ZkdError } from '../errors.js';
 import { cmd } from '../runtime/text/suggestion.js';
+import { completeUrl, DEFAULT_SOCKET, WINDOWS_PIPE } from './complete-url.js';
 import { dockerConfigDir, getEntry, getField, readDockerConfig, readJson, type Machine } from './docker-config.js';
 import type { EngineEndpoint } from './engine.js';
 
@@ -33,7 +34,14 @@ export interface TlsMaterial {
 /** How an adapter connects. */
 export type EngineTransport =
   | { readonly kind: 'unix'; readonly socketPath: string }
-  | { readonly kind: 'tcp'; readonly host: string; readonly port: number; readonly tls?: TlsMaterial }
+  | {
+      readonly kind: 'tcp';
+      readonly host: string;
+      readonly port: number;
+      readonly tls?: TlsMaterial;
+      /** The start of each request's path, for an engine behind a reverse proxy. */
+      readonly basePath?: string;
+    }
   | {
       readonly kind: 'ssh';
       readonly host: string;
@@ -48,9 +56,7 @@ export interface EngineConnection {
   readonly transport: EngineTransport;
 }
 
-const DEFAULT_SOCKET = '/var/run/docker.sock';
 const PODMAN_SOCKET = '/run/podman/podman.sock';
-const WINDOWS_PIPE = '//./pipe/docker_engine';
 /** Each of these turns TLS on. A certificate path alone does so in Docker's Go client, but not in its CLI. */
 const TLS_VARIABLES = ['DOCKER_TLS_VERIFY', 'DOCKER_TLS', 'DOCKER_CERT_PATH'];
 /** DOCKER_TLS describes the engine of DOCKER_HOST, so it does not apply to zkd's own flags, variables and remotes. */
@@ -67,7 +73,8 @@ export function resolveEndpoint(options: EndpointOptions, machine: Machine): Eng
     return fromHost(dockerHost, source ?? '--docker-host', TLS_VARIABLES_OF_OPTIONS, machine);
   if (context !== undefined)
     return fromContext(context, `context "${context}"${source === undefined ? '' : ` (${source})`}`, machine);
-  if (env['DOCKER_HOST']) return fromHost(env['DOCKER_HOST'], 'DOCKER_HOST', TLS_VARIABLES, machine);
+  if (env['DOCKER_HOST'])
+    return fromHost(env['DOCKER_HOST'].trim() || 'unix://', 'DOCKER_HOST', TLS_VARIABLES, machine);
   if (env['DOCKER_CONTEXT'])
     return fromContext(env['DOCKER_CONTEXT'], `context "${env['DOCKER_CONTEXT']}" (DOCKER_CONTEXT)`, machine);
   const current = currentContext(machine);
@@ -134,7 +141,7 @@ function currentContext(machine: Machine): string | undefined {
 
 /** Selects the engine of a URL from a flag or a variable, with the TLS settings of the environment. */
 function fromHost(text: string, source: string, tlsVariables: readonly string[], machine: Machine): EngineConnection {
-  const url = text.trim();
+  const url = completeUrl(text.trim(), machine.workingFolder);
   const isTcp = url.startsWith('tcp:');
   // DOCKER_TLS must not turn off the verification that an https URL has by default.
   const candidates = tlsVariables.filter((name) => isTcp || name !== 'DOCKER_TLS');
@@ -194,7 +201,7 @@ function parseRemoteUrl(text: string, source: string): RemoteAddress {
   const scheme = text.slice(0, text.indexOf(':'));
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
   // The port is read from the text, because the parser drops port 80.
-  const portText = /:(\d+)(?:\/|$)/.exec(text.slice(text.indexOf('//') + 2))?.[1];
+  const portText = /^[^/]*:(\d+)(?:\/|$)/.exec(text.slice(text.indexOf('//') + 2))?.[1];
   return { scheme, host, port: portText === undefined ? undefined : Number(portText), url };
 }
 
@@ -213,11 +220,11 @@ function toTcpTransport(
   configuredTls: TlsMaterial | undefined,
 ): EngineTransport {
   if (url.username !== '') throw invalidUrlError(source, 'it must not contain a user name');
-  if (url.pathname !== '/') throw invalidUrlError(source, 'it must not have a path');
+  const basePath = url.pathname.replace(/\/$/, '');
   const defaultTls = scheme === 'https' ? { verify: true } : undefined;
   const tls = scheme === 'http' ? undefined : (configuredTls ?? defaultTls);
   const defaultPort = tls === undefined ? 2375 : 2376;
-  return { kind: 'tcp', host, port: port ?? defaultPort, ...(tls && { tls }) };
+  return { kind: 'tcp', host, port: port ?? defaultPort, ...(tls && { tls }), ...(basePath && { basePath }) };
 }
 
 function unixConnection(socketPath: string, source: string, url = `unix://${socketPath}`): EngineConnection {

@@ -101,6 +101,14 @@ export interface EngineInfo {
   readonly architecture: string;
 }
 
+/** The proxies that the user has configured for new containers. */
+export interface Proxies {
+  /** Variables such as `HTTP_PROXY`. Their values may have a password. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** Why the configuration cannot be read. */
+  readonly problem?: string;
+}
+
 /** Identifies an engine. The id is permanent; several engines may have the same host name. */
 export interface EngineIdentity {
   readonly id: string;
@@ -139,6 +147,8 @@ export interface Engine extends ContainerCalls, ContainerIoCalls, ImageCalls, Ne
   exposesLoopbackPorts(): Promise<boolean>;
   /** Returns the domain below which the engine resolves the names of containers, or null if it has none. */
   findContainerDomain(): Promise<string | null>;
+  /** Reads the proxies for this engine from docker's configuration on this machine. */
+  readProxies(): Promise<Proxies>;
   /** Returns the engine's time in milliseconds since 1970. All of its timestamps use this clock. */
   readClock(): Promise<number>;
   /** Yields events about objects with these labels, from now on until `signal` aborts. */

@@ -35,6 +35,7 @@ const READING_CALLS: ReadonlySet<PropertyKey> = new Set<keyof Engine | keyof Swa
   'readEntry',
   'readFile',
   'readFiles',
+  'readProxies',
   'readSpec',
   'streamFiles',
 ]);

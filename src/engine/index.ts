@@ -7,8 +7,10 @@ import type { Machine } from './docker-config.js';
 import { remoteHostOf, resolveEndpoint } from './endpoint.js';
 import type { EndpointOptions, EngineConnection } from './endpoint.js';
 import type { Engine } from './engine.js';
+import { readProxies } from './proxies.js';
 import { findHomeFolder } from '../runtime/account.js';
 import { ignoreError } from '../runtime/ignore-error.js';
+import { START_FOLDER_VARIABLE } from '../runtime/process/working-folder.js';
 
 export type * from './engine.js';
 export { isHostUnavailable, type SwarmHost, type SwarmPlacement } from './swarm/placement.js';
@@ -60,7 +62,7 @@ async function openSingleEngine(options: EndpointOptions): Promise<Engine> {
   const machine = thisMachine();
   const connection = await withEffectiveHost(resolveEndpoint(options, machine));
   const { createSwarmEngine } = await import('./swarm/swarm-engine.js');
-  return createSwarmEngine(
+  const engine = createSwarmEngine(
     connection,
     async (reference, signal) => {
       const { findCredentials } = await import('./registry-credentials.js');
@@ -68,6 +70,7 @@ async function openSingleEngine(options: EndpointOptions): Promise<Engine> {
     },
     options.managerTimeoutMs,
   );
+  return { ...engine, readProxies: () => Promise.resolve(readProxies(connection, machine)) };
 }
 
 /**
@@ -83,6 +86,7 @@ function thisMachine(): Machine {
   return {
     env: process.env,
     home: findHomeFolder() ?? '',
+    workingFolder: process.env[START_FOLDER_VARIABLE],
     readFile: (path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined),
     exists: existsSync,
     list: (path) => (existsSync(path) ? readdirSync(path) : []),

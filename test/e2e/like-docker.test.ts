@@ -107,11 +107,13 @@ const ENGINES: Record<string, Row> = {
   'a trailing space': { ...withHost(`${PLAIN} `), docker: 'port 4000' },
   'a carriage return': { ...withHost(`${OTHER}\r`), docker: 'other socket' },
   'a leading space': { ...withHost(` ${PLAIN}`), docker: 'port 4000' },
-  'no scheme': { ...withHost('127.0.0.1:4000'), docker: 'port 4000', ...refused(INVALID_URL) },
-  'only a port': { ...withHost('tcp://:4000'), docker: 'port 4000', ...refused(INVALID_URL) },
-  'only a scheme': { ...withHost('unix://'), docker: 'default socket', ...refused(INVALID_URL) },
-  'a relative socket': { ...withHost('unix://../other.sock'), docker: 'other socket', zkd: /not absolute/ },
-  'a path after the port': { ...withHost(`${PLAIN}/engine`), docker: 'port 4000', ...refused(INVALID_URL) },
+  'no scheme': { ...withHost('127.0.0.1:4000'), docker: 'port 4000' },
+  'only a port': { ...withHost('tcp://:4000'), docker: 'port 4000' },
+  'only a scheme': { ...withHost('unix://'), docker: 'default socket' },
+  'only the scheme tcp': { ...withHost('tcp://'), docker: 'port 2375' },
+  'a blank DOCKER_HOST': { ...withHost(' '), files: LAB, docker: 'default socket' },
+  'a relative socket': { ...withHost('unix://../other.sock'), docker: 'other socket' },
+  'a path after the port': { ...withHost(`${PLAIN}/engine`), docker: 'port 4000', setup: INVALID_URL },
 
   DOCKER_TLS_VERIFY: { ...verifying(TLS), docker: 'TLS 4001' },
   'DOCKER_TLS_VERIFY=0': { ...verifying(TLS), env: { DOCKER_HOST: TLS, DOCKER_TLS_VERIFY: '0' }, docker: 'TLS 4001' },
@@ -180,6 +182,12 @@ describe("the setup and its scripts keep a context's TLS settings after the prob
       { env: { DOCKER_CONFIG: 'ci' }, files: context({ Host: PLAIN }, { folder: `${WORK}/ci` }), docker: 'port 4000' },
     ],
   ])('%s', (_, row) => expectOutcome([process.execPath, '--input-type=module', '--eval', script], row, row.docker));
+});
+
+it('zkd sends the path of DOCKER_HOST with every request', async () => {
+  const { urls } = await machine.run([...ZKD, 'cluster', 'ls'], withHost(`${PLAIN}/engine/`));
+  expect(urls).toContain('/engine/_ping');
+  expect(urls.filter((url) => !/^\/engine\/[_v]/.test(url))).toEqual([]);
 });
 
 it('zkd names the setting of a context that has turned TLS on for a plain engine', async () => {

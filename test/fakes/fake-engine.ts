@@ -131,6 +131,7 @@ export class FakeEngine implements port.Engine {
   isLikePodman = false;
   /** Whether other hosts could reach the ports that are published on 127.0.0.1. */
   isBeforeDocker28 = false;
+  proxies: port.Proxies = { variables: {} };
 
   readonly #containers = new Map<string, FakeContainer>();
   readonly #images = new Map<string, port.ImageSummary & FakeImage>();
@@ -223,6 +224,10 @@ export class FakeEngine implements port.Engine {
 
   exposesLoopbackPorts(): Promise<boolean> {
     return Promise.resolve(this.isBeforeDocker28);
+  }
+
+  readProxies(): Promise<port.Proxies> {
+    return Promise.resolve(this.proxies);
   }
 
   findContainerDomain(): Promise<string | null> {

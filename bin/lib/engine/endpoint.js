@@ -1,6 +1,6 @@
 // Selects the engine by the same rules as zkd (docs/engines.md), whose code is not built yet when the set-up starts.
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { findContext, findHomeFolder } from './docker-config.js';
 
 /**
@@ -17,12 +17,23 @@ export const DEFAULT_SOCKET = '/var/run/docker.sock';
  */
 export function selectEndpoint(defaultSocket = DEFAULT_SOCKET) {
   const { env } = process;
-  if (env.DOCKER_HOST) return { host: env.DOCKER_HOST.trim(), namedBy: 'DOCKER_HOST' };
+  if (env.DOCKER_HOST) return { host: completeUrl(env.DOCKER_HOST.trim()), namedBy: 'DOCKER_HOST' };
   const context = findContext();
   if (context && context.host !== '')
     return { host: context.host ?? '', namedBy: `the docker context "${context.name}"` };
   const socket = [defaultSocket, ...otherSockets()].find((path) => existsSync(path));
   return { host: `unix://${socket ?? defaultSocket}` };
+}
+
+/**
+ * Completes the short forms that docker accepts.
+ * @param {string} text
+ */
+function completeUrl(text) {
+  if (text === '' || text === 'unix://') return `unix://${DEFAULT_SOCKET}`;
+  if (/^\.{0,2}\//.test(text)) return `unix://${resolve(text)}`;
+  const url = text.includes(':/') ? text : `tcp://${text}`;
+  return url.replace(/^tcp:\/\/(?=:|$)/, 'tcp://localhost');
 }
 
 /** Returns the sockets of rootless Docker, Docker Desktop, podman and Colima. */

@@ -99,7 +99,7 @@ function environmentPage({ sharedFlags }: Catalogue): Page {
       title: 'OTHER PROGRAMS',
       rows: [
         ['DOCKER_HOST', 'Selects the engine, as for docker. So does DOCKER_CONTEXT.'],
-        ['DOCKER_CONFIG', 'Folder with the contexts and registry logins of docker.'],
+        ['DOCKER_CONFIG', 'Folder with the contexts, registry logins and proxies of docker.'],
         ['DOCKER_AUTH_CONFIG', 'Registry logins as JSON. They override those of docker login.'],
         ['DOCKER_CERT_PATH', 'Folder with the TLS files for the engine. DOCKER_TLS_VERIFY turns verification on.'],
         ['KRB5_CONFIG', 'Configuration of Kerberos. KRB5CCNAME selects the ticket cache.'],

@@ -8,7 +8,7 @@ import { ZkdError } from '../../errors.js';
 import type { LogLine, LogOptions } from '../container-io.js';
 import type { DockerConnection } from './connection.js';
 import { EngineApiError } from './errors.js';
-import { createSender, type ModemRequest, type Modem, type SendRequest } from './modem.js';
+import { createSender, withBasePath, type ModemRequest, type Modem, type SendRequest } from './modem.js';
 import { readLogLines, formatTimeQuery } from './streams.js';
 
 /** The value to pass where dockerode requires registry credentials, if none should be sent. */
@@ -78,8 +78,13 @@ function encodePathSegment(kind: string, name: string): string {
  * there is only one initial login, and a connection failure occurs only once. The ping also detects a server that never
  * responds. Later requests could not detect this, because they have no timeout.
  */
-export async function negotiateClient({ agent, options, pingTimeoutMs }: DockerConnection): Promise<DockerClient> {
-  const modem = createModem(options);
+export async function negotiateClient({
+  agent,
+  options,
+  pingTimeoutMs,
+  basePath,
+}: DockerConnection): Promise<DockerClient> {
+  const modem = withBasePath(createModem(options), basePath);
   const signal = AbortSignal.timeout(pingTimeoutMs);
   try {
     // dockerode's `ping` does not return the headers.

@@ -19,6 +19,8 @@ export interface DockerConnection {
   readonly options: Readonly<Record<string, unknown>>;
   /** The timeout for the first response. */
   readonly pingTimeoutMs: number;
+  /** The start of each request's path. */
+  readonly basePath?: string;
 }
 
 /** Without this limit, an engine behind a firewall that drops packets would block a command for minutes. */
@@ -66,7 +68,7 @@ export function createDockerConnection(transport: EngineTransport): DockerConnec
       };
     }
     case 'tcp': {
-      const { host, port, tls } = transport;
+      const { host, port, tls, basePath } = transport;
       const baseAgent =
         tls === undefined
           ? new HttpAgent({ keepAlive: true, ...NO_TLS_OPTIONS })
@@ -76,6 +78,7 @@ export function createDockerConnection(transport: EngineTransport): DockerConnec
         agent,
         options: { ...common, agent, host, port, protocol: tls === undefined ? 'http' : 'https' },
         pingTimeoutMs: PING_TIMEOUT_MS.tcp,
+        basePath,
       };
     }
     case 'ssh': {

@@ -14,8 +14,8 @@ import { readLines, formatTimeQuery } from './streams.js';
 import { volumeCalls } from './volumes.js';
 import { markHandled } from '../../runtime/ignore-error.js';
 
-/** An engine without the swarm operations, which `swarm/swarm-engine.ts` adds. */
-export type LocalEngine = Omit<Engine, 'swarm'>;
+/** An engine without the swarm operations, which `swarm/swarm-engine.ts` adds, and without the client's settings. */
+export type LocalEngine = Omit<Engine, 'swarm' | 'readProxies'>;
 
 interface DockerInfo {
   readonly ID: string;

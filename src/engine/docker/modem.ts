@@ -23,8 +23,18 @@ export interface ModemRequest {
 
 /** The part of docker-modem used here. */
 export interface Modem {
-  dial(request: object, callback: (error: Error | null, response: unknown) => void): void;
+  dial(request: DialRequest, callback: (error: Error | null, response: unknown) => void): void;
 }
+
+interface DialRequest {
+  readonly path: string;
+  readonly [option: string]: unknown;
+}
+
+/** Returns a modem whose paths start with `basePath`. The modem's own prefix is dropped for an absolute path. */
+export const withBasePath = (modem: Modem, basePath = ''): Modem => ({
+  dial: (request, callback) => modem.dial({ ...request, path: `${basePath}${request.path}` }, callback),
+});
 
 /**
  * Sends a request and returns the parsed body. For a streamed request, returns the unread response or the upgraded

@@ -24,7 +24,7 @@ export function createSwarmEngine(
   connection: EngineConnection,
   findCredentials: FindCredentials,
   managerTimeoutMs?: number,
-): Engine {
+): Omit<Engine, 'readProxies'> {
   const link = new DockerLink(connection);
   const local = createDockerEngine(link, findCredentials);
   const services = new Services((action, request) => link.attempt(action, request), managerTimeoutMs, findCredentials);

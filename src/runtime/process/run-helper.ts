@@ -1,4 +1,4 @@
-import { logIgnoredError } from '../ignore-error.js';
+import { findWorkingFolder } from './working-folder.js';
 
 interface HelperOptions {
   readonly input?: string;
@@ -19,6 +19,7 @@ export async function runHelper(
   const { execa } = await import('execa');
   const { stdout, failed, code } = await execa(program, args, {
     input,
+    // execa cannot start a program from a folder that has been deleted.
     cwd: findWorkingFolder(),
     timeout: timeoutMs,
     env,
@@ -29,14 +30,4 @@ export async function runHelper(
   });
   if (code === 'ENOENT') return { stdout: '', outcome: 'not-installed' };
   return { stdout, outcome: failed ? 'failed' : 'done' };
-}
-
-/** execa cannot start a program from a folder that has been deleted. */
-function findWorkingFolder(): string {
-  try {
-    return process.cwd();
-  } catch (error) {
-    logIgnoredError('A helper program can run in any folder', error);
-    return '/';
-  }
 }

@@ -8,6 +8,7 @@ import { getExtraStdio } from '../process/extra-stdio.js';
 import { withoutPreloads } from '../process/node-options.js';
 import { MARK_VARIABLE } from '../process/process-info.js';
 import { INDEPENDENT_MARK, type TreeFindings } from '../process/process-tree.js';
+import { findWorkingFolder, START_FOLDER_VARIABLE } from '../process/working-folder.js';
 import { waitForExitReason } from './watchdog-exit.js';
 import type { WatchdogMessage, WatchdogReport } from './watchdog-messages.js';
 import { ignoreError } from '../ignore-error.js';
@@ -34,9 +35,9 @@ const FOLDER_VARIABLES = ['DOCKER_CONFIG', 'DOCKER_CERT_PATH'];
 /** The watchdog's stderr is a pipe that a paused zkd does not read, so a debug log could block the watchdog. */
 const WITHOUT_DEBUG_LOGS: NodeJS.ProcessEnv = { ZKD_DEBUG: undefined, NODE_DEBUG: undefined };
 
-/** Returns these variables with absolute paths, because the watchdog runs in another folder. */
+/** Returns these variables with absolute paths, and the working folder, because the watchdog runs in another one. */
 function resolveFolders(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const folders: NodeJS.ProcessEnv = {};
+  const folders: NodeJS.ProcessEnv = { [START_FOLDER_VARIABLE]: findWorkingFolder() };
   for (const name of FOLDER_VARIABLES) {
     const folder = env[name];
     if (folder) folders[name] = resolve(folder);

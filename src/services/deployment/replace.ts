@@ -4,6 +4,7 @@ import { moveDeliveryRecords } from '../configuration/index.js';
 import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import {
+  createWithProxies,
   classifyContainer,
   effectiveHealth,
   findAgent,
@@ -74,7 +75,8 @@ export async function replaceContainer(
   await verify(undefined);
   if (order === 'stop-first') await awaitAgent(old, context, (suggestions) => noAgentError(old.name, suggestions));
   const labels = { ...spec.labels, [REPLACES_LABEL]: old.name, [ORDER_LABEL]: order };
-  const id = runningNextId ?? (await engine.createContainer({ ...spec, name: nextName(old.name), labels }));
+  const nextSpec = { ...spec, name: nextName(old.name), labels };
+  const id = runningNextId ?? (await createWithProxies(engine, nextSpec, context.observer));
   const next = await runUnderLease(engine, () => handOver(replacement, id, context)).catch(async (error: unknown) => {
     throw await rollBackReplacement(error, replacement, id, context);
   });

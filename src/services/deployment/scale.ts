@@ -1,7 +1,7 @@
 /** Adds a replica to a service, or removes one. */
 import { moveDeliveryRecords } from '../configuration/index.js';
 import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../../engine/index.js';
-import { runUnderLease } from '../registry/index.js';
+import { createWithProxies, runUnderLease } from '../registry/index.js';
 import { withRollback } from '../../runtime/rollback.js';
 import { acceptsConnections, awaitServing, findInstance } from '../serving/index.js';
 import type { DeploymentContext } from './context.js';
@@ -23,7 +23,8 @@ export async function addReplica(
   const { name } = spec;
   const sibling = await findInstance(template, context);
   // With this label, a repeated rollout checks the container like any other that a rollout has created.
-  const id = await engine.createContainer({ ...spec, labels: { ...spec.labels, [REPLACES_LABEL]: name } });
+  const labels = { ...spec.labels, [REPLACES_LABEL]: name };
+  const id = await createWithProxies(engine, { ...spec, labels }, context.observer);
   const start = async (): Promise<ContainerDetails> => {
     const instance = await findInstance(id, context);
     await copyNetworksAndFiles(sibling, instance.container, spec, context);

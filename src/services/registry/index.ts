@@ -123,6 +123,7 @@ export {
 export { bindToLease, runUnderLease, waitAgainIfDelayed, type Clients } from './agent/leased-engine.js';
 export { nextName, ORDER_LABEL } from './run/stop-first.js';
 export { composeProjectOf, fullNetworkName } from './records/compose.js';
+export { createWithProxies } from './run/proxies.js';
 export { describeSuccessor, type Successor } from './run/successor.js';
 export type { Marks } from './records/marks.js';
 export { changeRestartMark, planDrainMark } from './records/drain-records.js';

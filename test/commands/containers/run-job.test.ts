@@ -54,6 +54,13 @@ async function hold() {
   return holder;
 }
 
+it("a job gets docker's proxies, unless --env has the same name", async () => {
+  world.engine.proxies = { variables: { NO_PROXY: 'configured', no_proxy: 'configured' } };
+  const job = await start('--env NO_PROXY=own worker:1');
+  await job.finish();
+  expect(job.spec.env).toMatchObject({ NO_PROXY: 'own', no_proxy: 'configured' });
+});
+
 describe.each(['', `--lock ${PATH} `])('a job with the flags "%s"', (flags) => {
   it("prints the container's output, exits with its code, and removes it", async () => {
     const job = await start(`${flags}--json --env MODE=live --connect-env ZK worker:1 ./migrate up`);

@@ -1,7 +1,11 @@
 /** `containers run --rm` on a real engine. For faults under a lock, see test/e2e/lock/job-ledger.test.ts. */
 import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { execa } from 'execa';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { docker, IMAGE, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { resultOf, startZkd } from '../../support/zkd.js';
 
@@ -13,6 +17,20 @@ beforeAll(async () => {
 
 const listJobs = () =>
   docker('ps', '--all', '--quiet', '--filter', 'label=zkd.job', '--filter', `network=${cluster.network}`);
+
+it('a job gets the same proxies as a container of docker', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-proxies-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const host = await docker('context', 'inspect', '--format', '{{.Endpoints.docker.Host}}');
+  const proxies = { default: { ftpProxy: 'unused' }, [host]: { httpsProxy: 'http://127.0.0.1:9', noProxy: 'a,b' } };
+  await writeFile(join(folder, 'config.json'), JSON.stringify({ proxies }));
+  const options = { env: { DOCKER_CONFIG: folder, DOCKER_HOST: host } };
+  const args = ['--rm', '--env', 'NO_PROXY=own', IMAGE, 'sh', '-c', 'env | grep -i _proxy= | sort'];
+  const { stdout } = await execa('docker', ['run', '--network', 'none', ...args], options);
+  expect(stdout).toContain('https_proxy=');
+  const job = await startZkd(['containers', 'run', '--cluster', cluster.name, ...args], options);
+  expect(resultOf(job)).toMatchObject({ exitCode: 0, stdout });
+});
 
 describe.each([[[]], [['--lock', '/locks/job']]])('a job with the flags %j', (flags) => {
   const start = (line: string) =>

@@ -41,6 +41,8 @@ export interface Observation {
   readonly output: string;
   /** The engines that have received a request. */
   readonly engines: readonly string[];
+  /** The path and query of each request. */
+  readonly urls: readonly string[];
   /** The user of the first pull: null for an anonymous pull, and undefined without a pull. */
   readonly user: string | null | undefined;
 }
@@ -93,7 +95,8 @@ class IsolatedMachine {
     const requests = lines.map((line) => JSON.parse(line) as RecordedRequest);
     const engines = [...new Set(requests.map(({ engine }) => engine))];
     const pull = requests.find(({ url }) => url.includes('/images/create'));
-    return { exitCode, output, engines, user: pull && (pull.user ?? null) };
+    const urls = requests.map(({ url }) => url);
+    return { exitCode, output, engines, urls, user: pull && (pull.user ?? null) };
   }
 
   async #prepareFiles(pid: number, { files = {}, hasNoAccount }: Surroundings): Promise<void> {

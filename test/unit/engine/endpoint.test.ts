@@ -24,6 +24,7 @@ function resolve({
     env,
     home: HOME,
     platform,
+    workingFolder: '/srv/work',
     readFile: (path) => files[path],
     exists: (path) => paths.includes(path),
     list: (folder) => [
@@ -199,28 +200,49 @@ describe('the URL of an engine', () => {
   });
 
   it.each([
-    '',
-    'far',
-    'far:2375',
-    '/var/run/docker.sock',
-    'unix://relative',
-    'unix://',
-    'fd://',
-    'ftp://far',
-    'tcp://',
-    'tcp://far:notaport',
-    'tcp://far:99999',
-  ])('is rejected as malformed: %j', (dockerHost) => {
-    const error = usageError({ dockerHost });
-    expect(error.message).toContain('--docker-host');
-    expect(error.suggestions.join(' ')).toContain('tcp://host:2376');
+    ['far', 'tcp://far', { host: 'far', port: 2375 }],
+    ['far:4000', 'tcp://far:4000', { host: 'far', port: 4000 }],
+    ['[fd00::5]:4000', 'tcp://[fd00::5]:4000', { host: 'fd00::5', port: 4000 }],
+    [':4000', 'tcp://localhost:4000', { host: 'localhost', port: 4000 }],
+    ['tcp://:4000', 'tcp://localhost:4000', { host: 'localhost', port: 4000 }],
+    ['tcp://', 'tcp://localhost', { host: 'localhost', port: 2375 }],
+    ['tcp://far:', 'tcp://far:', { host: 'far', port: 2375 }],
+    ['far:4000/a:1/b/', 'tcp://far:4000/a:1/b/', { host: 'far', port: 4000, basePath: '/a:1/b' }],
+    ['far/a:1', 'tcp://far/a:1', { host: 'far', port: 2375, basePath: '/a:1' }],
+    ['unix://', `unix://${SYSTEM_SOCKET}`, { socketPath: SYSTEM_SOCKET }],
+    ['npipe://', 'npipe:////./pipe/docker_engine', { socketPath: '//./pipe/docker_engine' }],
+    ['/run/a.sock', 'unix:///run/a.sock', { socketPath: '/run/a.sock' }],
+    ['../a.sock', 'unix:///srv/a.sock', { socketPath: '/srv/a.sock' }],
+    ['unix://a.sock', 'unix:///srv/work/a.sock', { socketPath: '/srv/work/a.sock' }],
+  ])('%s is short for %s', (text, url, transport) => {
+    const expected = { endpoint: { url }, transport };
+    expect(resolve({ env: { DOCKER_HOST: text } })).toMatchObject(expected);
+    expect(resolve({ dockerHost: text })).toMatchObject(expected);
   });
+
+  it('is the system socket if DOCKER_HOST is blank', () => {
+    expect(resolve({ env: { DOCKER_HOST: ' ' } }).endpoint.url).toBe(`unix://${SYSTEM_SOCKET}`);
+  });
+
+  it('gets TLS from the environment if it has no scheme', () => {
+    const { transport } = resolve({ env: { DOCKER_HOST: 'far:4000', DOCKER_TLS: '1' } });
+    expect(transport).toMatchObject({ port: 4000, tls: { verify: false } });
+  });
+
+  it.each(['', 'no URL', 'unix:/var/run/docker.sock', 'fd://', 'ftp://far', 'tcp://far:notaport', 'tcp://far:99999'])(
+    'is rejected as malformed: %j',
+    (dockerHost) => {
+      const error = usageError({ dockerHost });
+      expect(error.message).toContain('--docker-host');
+      expect(error.suggestions.join(' ')).toContain('tcp://host:2376');
+    },
+  );
 
   it.each([
     'ssh://ann:pa55@far',
     'tcp://ann:pa55@far',
     'tcp://ann@far',
-    'tcp://far/path',
+    'ann:pa55@far',
     'tcp://far?x=pa55',
     'ssh://-oProxyCommand=x',
     'ssh://-l@far',

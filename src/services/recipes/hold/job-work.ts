@@ -8,7 +8,7 @@ import { ProcessTree } from '../../../runtime/process/process-tree.js';
 import type { ChildExit } from '../../../runtime/process/run-child.js';
 import type { WatchedTarget } from '../../../runtime/watchdog/watchdog-messages.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import { findAbandonedJobs, jobContainer, type Job, type JobLock } from '../../registry/index.js';
+import { createWithProxies, findAbandonedJobs, jobContainer, type Job, type JobLock } from '../../registry/index.js';
 import type { AcquiredLock } from './acquire.js';
 import { failedToStart, startContainerWork, type ContainerRequest } from './container-work.js';
 import type { GuardedWork, HolderVariables, StartedWork } from './guarded-work.js';
@@ -159,7 +159,7 @@ export class JobWork implements GuardedWork {
     const { engine, engineOptions } = this.#context;
     const { files, writeStartFiles } = this.#job;
     await this.#removeAbandoned(lock);
-    const id = await engine.createContainer(jobContainer(this.#job, lock));
+    const id = await createWithProxies(engine, jobContainer(this.#job, lock), this.#context);
     this.target = { kind: 'container', id, engine: engineOptions, mark: this.tree.mark };
     this.#createdAt = (await engine.findContainer(id))?.createdAt;
     if (files) await engine.writeFiles(id, files);

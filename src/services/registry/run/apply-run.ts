@@ -5,6 +5,7 @@ import { hasReason, messageOf, ZkdError } from '../../../errors.js';
 import { retryUntil } from '../../../runtime/async/retry-until.js';
 import { describeFailedRollback, failedRollbacksOf, rollBack } from '../../../runtime/rollback.js';
 import { mayChooseNames } from './choose-names.js';
+import { createWithProxies } from './proxies.js';
 import { appContainer, type RunRequest } from './run-plan.js';
 import { actionFor, conflictOf, nameConflictError, type RunAction, type RunPlan, type RunStep } from './run-steps.js';
 import type { StartFileWriter } from './start-files.js';
@@ -28,7 +29,7 @@ export interface RunResult {
   readonly changed: boolean;
 }
 
-interface ApplyContext extends Pick<ActionContext, 'engine' | 'signal'> {
+interface ApplyContext extends Pick<ActionContext, 'engine' | 'signal' | 'observer'> {
   readonly writeStartFiles: StartFileWriter | undefined;
   /** Plans and applies again, because another process has taken the first name. Undefined in the last attempt. */
   readonly retry: (() => Promise<RunResult>) | undefined;
@@ -48,7 +49,7 @@ interface FailedStep {
  * cause. If only some fail, rejects with `partial`.
  */
 export async function applyRun(request: RunRequest, plan: RunPlan, context: ApplyContext): Promise<RunResult> {
-  const { engine, signal, retry } = context;
+  const { engine, signal, observer, retry } = context;
   const [first] = plan.steps;
   const isNew = plan.steps.every(({ action }) => action === 'created');
   if (!first || !retry || !isNew || !mayChooseNames(request)) return runSteps(request, plan, undefined, context);
@@ -56,7 +57,7 @@ export async function applyRun(request: RunRequest, plan: RunPlan, context: Appl
   signal.throwIfAborted();
   let firstId: string;
   try {
-    firstId = await engine.createContainer(appContainer(request, first.name));
+    firstId = await createWithProxies(engine, appContainer(request, first.name), observer);
   } catch (error) {
     if (!hasReason(error, 'name-taken'))
       throw incompleteRunError(
@@ -125,7 +126,7 @@ async function runStep(
 async function create(name: string, request: RunRequest, context: ApplyContext): Promise<CompletedStep> {
   let id: string;
   try {
-    id = await context.engine.createContainer(appContainer(request, name));
+    id = await createWithProxies(context.engine, appContainer(request, name), context.observer);
   } catch (error) {
     if (!hasReason(error, 'name-taken')) throw error;
     return adoptContainer(name, request, error, context);

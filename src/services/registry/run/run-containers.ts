@@ -7,6 +7,7 @@ import { ZkdError } from '../../../errors.js';
 import type { ContainerSummary, Engine } from '../../../engine/index.js';
 import { chooseImage, previewImage, type ImageRequest, type PullPolicy } from '../../../engine/images/index.js';
 import type { ChangePlan } from '../../../runtime/change.js';
+import { warnOnce } from '../../../runtime/step-observer.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { describeOtherOwner } from '../records/container-owner.js';
 import { RUN_LABEL } from '../records/ownership.js';
@@ -111,7 +112,13 @@ async function planWithPort(desired: RunRequest, context: PlanContext, retries =
     async apply() {
       if (createsContainer(plan)) await chooseImage(engine, imageRequest(request, context));
       await Promise.all(leftBehind.map((container) => removeLeftBehind(container, context)));
-      return applyRun(request, plan, { ...context, writeStartFiles, retry: retries < MAX_RETRIES ? retry : undefined });
+      const observer = warnOnce(context.observer);
+      return applyRun(request, plan, {
+        ...context,
+        observer,
+        writeStartFiles,
+        retry: retries < MAX_RETRIES ? retry : undefined,
+      });
     },
   };
 }

@@ -11,6 +11,7 @@ import { METADATA_LABEL, SERVICE_LABEL } from '../records/labels.js';
 import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
 import { readExplicitNames } from './explicit-names.js';
 import { withoutInherited } from './inherited-values.js';
+import { withoutProxies } from './proxies.js';
 import { digest } from '../../../runtime/digest.js';
 
 export interface Successor {
@@ -63,7 +64,7 @@ export async function describeSuccessor(engine: Engine, old: ContainerSummary, i
     engine.findImage(old.imageId),
     engine.findContainer(old.id),
   ]);
-  const { command, user, healthCheck, mounts, env = {}, labels = {}, ...rest } = spec;
+  const { command, user, healthCheck, mounts, env = {}, labels = {}, ...rest } = withoutProxies(spec);
   const network = labels[SERVICE_LABEL.network] ?? old.networkMode;
   const networkAliases = details ? explicitAliases(details, network) : [];
   // An image from `docker commit` has zkd's own values too. The successor needs them with any image.
