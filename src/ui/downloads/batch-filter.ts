@@ -5,7 +5,7 @@
  */
 import { MIB } from '../../runtime/bytes.js';
 import { absolutePath, isSecretUnder, type LiveRecord } from '../../znodes/index.js';
-import { parentPath, type AclEntry, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { parentPath, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { hideHashes, hidesData, override, withoutFilter } from '../secret-filter.js';
 
 export type Records = AsyncGenerator<LiveRecord, void, undefined>;
@@ -30,17 +30,18 @@ async function* inBatches(records: Records): AsyncGenerator<LiveRecord[], void, 
 export class BatchFilter {
   /** The session for the walk. It has no password hashes, but its data must pass {@link hideSecrets}. */
   readonly session: ZooKeeperSession;
-  /** The stat that each ACL came with. */
-  readonly #aclStats = new WeakMap<readonly AclEntry[], Stat>();
+  /** The stat that came with the ACL of each znode whose record has not been checked yet. */
+  readonly #aclStats = new Map<string, Stat>();
+  readonly #original: ZooKeeperSession;
 
   constructor(filtered: ZooKeeperSession) {
     const original = withoutFilter(filtered);
+    this.#original = original;
     this.session = override(original, {
       getAcl: async (path) => {
-        const { acl: stored, stat } = await original.getAcl(path);
-        const acl = hideHashes(stored);
-        this.#aclStats.set(acl, stat);
-        return { acl, stat };
+        const { acl, stat } = await original.getAcl(path);
+        this.#aclStats.set(path, stat);
+        return { acl: hideHashes(acl), stat };
       },
     });
   }
@@ -57,9 +58,10 @@ export class BatchFilter {
 
   /** Returns the path from which the ACLs up to the root decide about a record, or null if it is not secret. */
   #findFirstToRead({ path, data, acl, stat }: LiveRecord, root: string): string | null {
-    if (!data?.length) return null;
     const fullPath = absolutePath(root, path);
-    const aclStat = acl ? this.#aclStats.get(acl) : undefined;
+    const aclStat = this.#aclStats.get(fullPath);
+    this.#aclStats.delete(fullPath);
+    if (!data?.length) return null;
     const isAclOfData = aclStat !== undefined && aclStat.czxid === stat?.czxid && aclStat.aversion === stat.aversion;
     return isAclOfData && !isSecretUnder([acl ?? undefined]) ? parentPath(fullPath) : fullPath;
   }
@@ -67,7 +69,7 @@ export class BatchFilter {
   async #selectSecret(paths: readonly (string | null)[]): Promise<ReadonlySet<string | null>> {
     const distinct = [...new Set(paths)].filter((path) => path !== null);
     // These calls share the request for a common ancestor.
-    const results = await Promise.all(distinct.map((path) => hidesData(this.session, path)));
+    const results = await Promise.all(distinct.map((path) => hidesData(this.#original, path)));
     return new Set(distinct.filter((_, index) => results[index]));
   }
 }

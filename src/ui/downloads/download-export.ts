@@ -68,11 +68,11 @@ export function downloadExport(root: string): Download {
         signal.throwIfAborted();
         return send({ text, nodes });
       };
-      const secrets = new BatchFilter(session);
+      const secrets = showsSecrets ? undefined : new BatchFilter(session);
       const filter = (records: Records): Records =>
-        requireComplete(showsSecrets ? records : secrets.hideSecrets(records, root), root, session);
+        requireComplete(secrets?.hideSecrets(records, root) ?? records, root, session);
       const options = { filter, filterParent, readZxid, signal };
-      const { nodes, bytes } = await exportTree(secrets.session, root, write, options);
+      const { nodes, bytes } = await exportTree(secrets?.session ?? session, root, write, options);
       return `${formatNodeCount(nodes)}, ${formatCount(bytes, 'byte')} of data`;
     },
   };
