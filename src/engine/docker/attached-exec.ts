@@ -17,13 +17,23 @@ import type { AttachedExec, AttachedExecOptions, ExecExitStatus, OutputChunk, Te
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 /**
- * Matches the engine's message for a command that cannot be started. The engine writes this message to the command's
- * output, and always reports exit code 126.
+ * These match the engine's messages for a command that cannot be started. The engine writes them to the command's
+ * output, and reports exit code 126 or, in podman, 127.
  */
-const START_FAILURE = /^OCI runtime exec failed: |^starting container process caused|^exec failed: /i;
+const START_FAILURES = [
+  /^OCI runtime exec failed: |^starting container process caused|^exec failed: /i,
+  /^unable to find (?:user|group) .*: no matching entries/,
+  // Podman starts like many programs do, so the end of its message has to match too.
+  /^Error: .*: OCI (?:runtime|permission denied)/s,
+];
 /** Output that is longer than this cannot be the engine's start error. */
 const MAX_START_ERROR_BYTES = 4096;
 const COMMAND_NOT_FOUND = /executable file not found|no such file or directory/i;
+
+function mayBeStartError({ data }: OutputChunk): boolean {
+  const text = data.toString('utf8', 0, MAX_START_ERROR_BYTES);
+  return START_FAILURES.some((pattern) => pattern.test(text));
+}
 
 /** The variable that identifies a command. */
 const EXEC_ID_VARIABLE = 'ZKD_EXEC_ID';
@@ -49,9 +59,11 @@ export async function startAttachedExec(
   const { env, terminal } = options;
   const execId = randomBytes(8).toString('hex');
   const exec = await createExec(docker, id, { ...options, env: { ...env, [EXEC_ID_VARIABLE]: execId } });
-  const connection = await exec.start({ Detach: false, Tty: terminal !== undefined, hijack: true });
+  // Podman takes the size only here. It accepts its fields `h` and `w` in upper case, which puts them into the body.
+  const size = docker.isPodman && terminal ? { H: terminal.rows, W: terminal.columns } : {};
+  const connection = await exec.start({ Detach: false, Tty: terminal !== undefined, ...size, hijack: true });
   const attached = new DockerAttachedExec(docker, exec, connection, { container: id, options, execId, operation });
-  // This does not set the initial size: the command may already have read the default size before this call.
+  // An old Docker sets the size only now, when the command may already have read the default size.
   if (terminal) attached.resize(terminal).catch(ignoreError('The command also runs with the default terminal size'));
   return attached;
 }
@@ -139,7 +151,7 @@ class DockerAttachedExec implements AttachedExec {
     let isFirst = true;
     for await (const chunk of output) {
       if (possibleError) yield possibleError;
-      possibleError = isFirst && START_FAILURE.test(chunk.data.toString('utf8', 0, 100)) ? chunk : undefined;
+      possibleError = isFirst && mayBeStartError(chunk) ? chunk : undefined;
       isFirst = false;
       if (!possibleError) yield chunk;
     }

@@ -6,7 +6,7 @@ import { toContainerDetails, toContainerSummary, type InspectedContainer } from 
 import { toCreateBody } from './create-body.js';
 import { isApiError, isUpdateRace } from './errors.js';
 import type { DockerLink } from './link.js';
-import { UNSUPPORTED_CALL, prepareContainer } from './podman.js';
+import { UNSUPPORTED_CALL, prepareContainer, withHealth } from './podman.js';
 import { toContainerSpec } from './read-spec.js';
 import { formatFilters } from './resources.js';
 import type { DockerClient } from './client.js';
@@ -73,9 +73,11 @@ export const containerCalls = (link: DockerLink): ContainerCalls => ({
   },
 
   listContainers: (labels) =>
-    link.attempt('list containers', async (docker) =>
-      (await docker.listContainers({ all: true, filters: formatFilters(labels) })).map(toContainerSummary),
-    ),
+    link.attempt('list containers', async (docker) => {
+      const listed = await docker.listContainers({ all: true, filters: formatFilters(labels) });
+      const containers = listed.map(toContainerSummary);
+      return docker.isPodman ? withHealth(docker, containers, labels) : containers;
+    }),
 });
 
 /** Without a timeout, Docker applies the container's own, while podman's restart kills the container at once. */

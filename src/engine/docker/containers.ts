@@ -34,7 +34,7 @@ export interface ListedContainer {
   readonly ImageID: string;
   readonly Labels?: Nullable<Labels>;
   readonly State: string;
-  /** A text such as `Up 3 minutes (healthy)` or `Exited (1) 2 hours ago`. Only it has the health and exit code. */
+  /** A text such as `Up 3 minutes (healthy)` or `Exited (1) 2 hours ago`. Podman leaves out the health. */
   readonly Status?: string;
   readonly Created: number;
   readonly Ports?: ListedPorts;

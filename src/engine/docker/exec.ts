@@ -21,6 +21,8 @@ export const createExec = (docker: DockerClient, id: string, options: AttachedEx
     AttachStdout: true,
     AttachStderr: true,
     Tty: options.terminal !== undefined,
+    // Docker before 23 ignores this.
+    ConsoleSize: options.terminal && [options.terminal.rows, options.terminal.columns],
     User: options.user,
     WorkingDir: options.workingDirectory,
     Env: options.env && formatEnv(options.env),

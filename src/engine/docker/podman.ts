@@ -1,14 +1,20 @@
 /** Workarounds for what podman's Docker-compatible API omits, or silently does differently. */
 import { createHash } from 'node:crypto';
+import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import type { DockerClient } from './client.js';
+import { toContainerDetails } from './containers.js';
 import { isApiError, ignoreApiError } from './errors.js';
-import type { ContainerSpec, LabelFilter, VolumeSummary } from '../engine.js';
+import { formatFilters } from './resources.js';
+import type { ContainerHealth, ContainerSpec, ContainerSummary, LabelFilter, VolumeSummary } from '../engine.js';
 
 /** The error message for a call that this version of podman does not support. */
 export const UNSUPPORTED_CALL = /^(?:not found$|podman does not support)/i;
 
 /** The domain of the containers' names. Podman forwards no lookup below it to another name server. */
 export const PODMAN_DOMAIN = 'dns.podman';
+
+const HEALTH_FILTER = { health: ['healthy', 'unhealthy', 'starting'] };
+const CONCURRENT_INSPECTIONS = 8;
 
 /** Creates the volumes of a container, and returns the specification to create it with. */
 export async function prepareContainer(docker: DockerClient, spec: ContainerSpec): Promise<ContainerSpec> {
@@ -53,6 +59,27 @@ async function createLabelledVolumes(docker: DockerClient, { mounts = [], user }
  */
 export function hasLabels({ labels }: VolumeSummary, filter: LabelFilter = {}): boolean {
   return Object.entries(filter).every(([key, value]) => (value === true ? key in labels : labels[key] === value));
+}
+
+/**
+ * Adds the health to the containers that podman has listed for these labels. Only an inspection has it, but a filter
+ * finds the containers that have a health check.
+ */
+export async function withHealth(
+  docker: DockerClient,
+  containers: ContainerSummary[],
+  labels: LabelFilter,
+): Promise<ContainerSummary[]> {
+  const unknown = containers.filter(({ state, health }) => state === 'running' && health === null);
+  if (unknown.length === 0) return containers;
+  const listed = await docker.listContainers({ filters: formatFilters(labels, HEALTH_FILTER) });
+  const checked = unknown.filter(({ id }) => listed.some(({ Id }) => Id === id));
+  const healthById = new Map<string, ContainerHealth | null>();
+  await forEachConcurrently(checked, CONCURRENT_INSPECTIONS, async ({ id }) => {
+    const inspected = await ignoreApiError(docker.getContainer(id).inspect(), /no such container/i);
+    if (inspected) healthById.set(id, toContainerDetails(inspected).health);
+  });
+  return containers.map((container) => ({ ...container, health: healthById.get(container.id) ?? container.health }));
 }
 
 /**

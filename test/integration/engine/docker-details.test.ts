@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { PullProgress } from '../../../src/engine/index.js';
-import { hasReason } from '../../../src/errors.js';
+import { hasReason, ZkdError } from '../../../src/errors.js';
 import { openEngine } from '../../../src/engine/index.js';
 import type { ContainerSpec, Engine, LogLine } from '../../../src/engine/index.js';
 import { IMAGE } from '../../support/images.js';
@@ -248,6 +248,21 @@ describe('a container on a real engine', () => {
       '',
       'rest',
     ]);
+  });
+
+  it('reports an unknown user of a command as a start error', async () => {
+    const spec = { name: `zkd-${RUN}-user`, image: IMAGE, network: 'none', labels, command: ['sleep', '60'] };
+    const id = await engine.createContainer(spec);
+    await engine.startContainer(id);
+    const run = async (): Promise<string | null> => {
+      const exec = await engine.attachExec(id, { command: ['true'], hasInput: false, user: 'nobody9' });
+      for await (const { data } of exec.output) expect(String(data)).toBe('');
+      exec.close();
+      return (await exec.end()).startError;
+    };
+    // A newer Docker already rejects the request.
+    const message = await run().catch((error: unknown) => (error instanceof ZkdError ? error.message : null));
+    expect(message).toContain('nobody9');
   });
 
   it('returns its log as lines if it has a terminal', async () => {

@@ -23,7 +23,7 @@ async function openPodman(version: string): Promise<{ engine: Engine; asked: [st
   const folder = mkdtempSync(join(tmpdir(), 'zkd-podman-'));
   const asked: [string, unknown][] = [];
   const canUpdate = version !== '4.9.3';
-  const answers: Readonly<Record<string, () => Answer>> = {
+  const answers: Readonly<Record<string, (query: URLSearchParams) => Answer>> = {
     'GET /_ping': () => [200, 'OK'],
     'GET /info': () => [200, { ID: randomUUID(), Name: 'host', DockerRootDir: '/var/lib/containers/storage' }],
     'POST /volumes/create': () => [201, {}],
@@ -31,6 +31,15 @@ async function openPodman(version: string): Promise<{ engine: Engine; asked: [st
     'GET /volumes': () => [200, { Volumes: [volume('v1', 'settings'), volume('v2', 'data')] }],
     'POST /containers/create': () => [201, { Id: 'c1' }],
     'GET /containers/c1/json': () => [200, inspected],
+    // The list has no health, but it can be filtered by it.
+    'GET /containers/json': (query) => {
+      const names = query.get('filters')?.includes('health') ? ['ill', 'gone'] : ['ill', 'gone', 'unchecked'];
+      return [200, names.map((Id) => ({ Id, Names: [`/${Id}`], State: 'running', Status: 'Up 1 second', Created: 0 }))];
+    },
+    'GET /containers/ill/json': () => [
+      200,
+      { ...inspected, State: { ...inspected.State, Status: 'running', Health: { Status: 'unhealthy' } } },
+    ],
     'POST /containers/c1/restart': () => [204, ''],
     'PUT /containers/c1/archive': () => [200, {}],
     'GET /containers/c1/archive': () => [404, { message: 'no such file or directory' }],
@@ -63,7 +72,7 @@ async function openPodman(version: string): Promise<{ engine: Engine; asked: [st
       if (what.endsWith('/restart')) asked.push([what, searchParams.get('t')]);
       else if (request.method === 'POST') asked.push([what, JSON.parse(sent || '{}')]);
       if (request.method === 'PUT') asked.push([what, searchParams.get('path')]);
-      const [status, body] = answers[what]?.() ?? [404, 'Not Found\n'];
+      const [status, body] = answers[what]?.(searchParams) ?? [404, 'Not Found\n'];
       response.writeHead(status, { 'Api-Version': '1.41', 'Libpod-API-Version': version });
       response.end(typeof body === 'string' ? body : JSON.stringify(body));
     };
@@ -147,6 +156,15 @@ describe('podman', () => {
     const { engine, asked } = await openPodman('5.8.2');
     await expect(engine.disconnectNetwork('n1', 'c1')).rejects.toThrow('would not release its published ports');
     expect(asked).toEqual([]);
+  });
+
+  it('lists containers with their health, although one of them has just been removed', async () => {
+    const { engine } = await openPodman('5.8.2');
+    expect(await engine.listContainers({})).toMatchObject([
+      { name: 'ill', health: 'unhealthy' },
+      { name: 'gone', health: null },
+      { name: 'unchecked', health: null },
+    ]);
   });
 
   it('is not a swarm manager', async () => {
