@@ -26,6 +26,8 @@ const START_FAILURES = [
   // Podman starts like many programs do, so the end of its message has to match too.
   /^Error: .*: OCI (?:runtime|permission denied)/s,
 ];
+/** After a start error, podman may also report that it has lost its connection to the command. */
+const LOST_CONNECTION = /^Error: read unixpacket .*/m;
 /** Output that is longer than this cannot be the engine's start error. */
 const MAX_START_ERROR_BYTES = 4096;
 const COMMAND_NOT_FOUND = /executable file not found|no such file or directory/i;
@@ -34,6 +36,8 @@ function mayBeStartError({ data }: OutputChunk): boolean {
   const text = data.toString('utf8', 0, MAX_START_ERROR_BYTES);
   return START_FAILURES.some((pattern) => pattern.test(text));
 }
+
+const isLostConnection = ({ data }: OutputChunk): boolean => LOST_CONNECTION.test(data.toString('utf8', 0, 100));
 
 /** The variable that identifies a command. */
 const EXEC_ID_VARIABLE = 'ZKD_EXEC_ID';
@@ -147,17 +151,18 @@ class DockerAttachedExec implements AttachedExec {
 
   /** Passes the output through. If the only output is the engine's start error, records that error instead. */
   async *#withoutStartFailure(output: AsyncIterable<OutputChunk>): AsyncGenerator<OutputChunk, void, undefined> {
-    let possibleError: OutputChunk | undefined;
+    const heldBack: OutputChunk[] = [];
     let isFirst = true;
     for await (const chunk of output) {
-      if (possibleError) yield possibleError;
-      possibleError = isFirst && mayBeStartError(chunk) ? chunk : undefined;
+      const mayBeError = isFirst ? mayBeStartError(chunk) : heldBack.length === 1 && isLostConnection(chunk);
       isFirst = false;
-      if (!possibleError) yield chunk;
+      heldBack.push(chunk);
+      if (!mayBeError) yield* heldBack.splice(0);
     }
+    const [possibleError] = heldBack;
     if (!possibleError) return;
-    if ((await waitForExitCode(this.#exec)) < 126) yield possibleError;
-    else this.#startError = possibleError.data.toString('utf8').trim();
+    if ((await waitForExitCode(this.#exec)) < 126) yield* heldBack;
+    else this.#startError = possibleError.data.toString('utf8').replace(LOST_CONNECTION, '').trim();
   }
 
   async #resize({ columns, rows }: TerminalSize): Promise<void> {
