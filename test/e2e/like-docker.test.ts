@@ -186,7 +186,7 @@ describe("the setup and its scripts keep a context's TLS settings after the prob
 
 it('zkd sends the path of DOCKER_HOST with every request', async () => {
   const { urls } = await machine.run([...ZKD, 'cluster', 'ls'], withHost(`${PLAIN}/engine/`));
-  expect(urls).toContain('/engine/_ping');
+  expect(urls).toContain('/engine/_ping?');
   expect(urls.filter((url) => !/^\/engine\/[_v]/.test(url))).toEqual([]);
 });
 

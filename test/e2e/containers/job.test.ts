@@ -1,11 +1,12 @@
 /** `containers run --rm` on a real engine. For faults under a lock, see test/e2e/lock/job-ledger.test.ts. */
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { ENGINE_SOCKET } from '../../support/machines/machine.js';
 import { docker, IMAGE, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { resultOf, startZkd } from '../../support/zkd.js';
 
@@ -30,6 +31,19 @@ it('a job gets the same proxies as a container of docker', async () => {
   expect(stdout).toContain('https_proxy=');
   const job = await startZkd(['containers', 'run', '--cluster', cluster.name, ...args], options);
   expect(resultOf(job)).toMatchObject({ exitCode: 0, stdout });
+});
+
+it('the watchdog of a killed zkd finds an engine whose socket has a relative path', async () => {
+  const cwd = await mkdtemp(join(tmpdir(), 'zkd-socket-'));
+  onTestFinished(() => rm(cwd, { recursive: true }));
+  await symlink(ENGINE_SOCKET, join(cwd, 'engine.sock'));
+  const command = ['sh', '-c', 'trap exit TERM; echo on; sleep 600 & wait'];
+  const args = ['containers', 'run', '--rm', '--cluster', cluster.name, '--lock', '/locks/relative', IMAGE, ...command];
+  const job = startZkd(args, { cwd, env: { DOCKER_HOST: './engine.sock' } });
+  await once(job.stdout, 'data');
+  job.kill('SIGKILL');
+  await job;
+  await expect.poll(listJobs, { timeout: 30_000, interval: 250 }).toBe('');
 });
 
 describe.each([[[]], [['--lock', '/locks/job']]])('a job with the flags %j', (flags) => {

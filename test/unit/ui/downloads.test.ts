@@ -14,6 +14,7 @@ import { createConfigurationWorld } from '../../support/worlds/configuration-wor
 
 const OPS = digestId('ops:password');
 const CLOSED = parseAcl(`digest:${OPS}:cdrwa`);
+const OTHER = { sessionId: '0xb', identities: [] };
 const SECRET = Buffer.from('secret');
 const EXPORT = { kind: 'export', path: '/app' } as const;
 
@@ -128,8 +129,8 @@ describe('an export', () => {
   });
 
   it('fails if a parent is closed while its children are read', async () => {
-    world.server.onRequest = async ({ method, path }) => {
-      if (method === 'get' && path === '/app/b') await world.session.setAcl('/app', CLOSED);
+    world.server.onRequest = ({ method, path }) => {
+      if (method === 'get' && path === '/app/b') world.server.tree.setAcl('/app', CLOSED, undefined, OTHER);
     };
     const { last, all } = await download(EXPORT);
     expect(last).toMatchObject(problemWith('"/app/a" is hidden'));
