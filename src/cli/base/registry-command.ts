@@ -19,6 +19,7 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { AgentNeed } from '../agent/agent-host.js';
 import { describeUnregistered, summarizeUnregistered } from '../render/unregistered.js';
 import type { RegistryListing } from '../shared/registry-listing.js';
+import { confirmNamedCluster } from '../target/find-ensemble.js';
 import { SessionIdentity } from '../target/registry-identity.js';
 import { SessionCommand } from './session-command.js';
 
@@ -60,9 +61,10 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
   /** Returns the name of the ensemble's own replica if this is its default name, and otherwise the name itself. */
   protected readonly findOwnName = async (name: string): Promise<string> => {
     if (!mayBeDefaultName(name)) return name;
-    const engine = await this.engine();
-    const { cluster } = await this.identity.read(engine);
-    return findOwnName(name, cluster, engine);
+    const target = await this.targets.first();
+    const cluster =
+      target.kind === 'ensemble' ? target.cluster : await confirmNamedCluster(target, this.targets.context);
+    return findOwnName(name, cluster, await this.engine());
   };
 
   /** Reads the containers of the engine. If the engine is unavailable, warns once and returns undefined. */
