@@ -30,11 +30,16 @@ export interface StreamedFile {
   readonly content: AsyncIterable<Uint8Array>;
 }
 
+/** Docker stores a longer line of a log in parts of this size. */
+export const LOG_PART_BYTES = 16_384;
+
 export interface LogLine {
   /** ISO-8601, UTC, with the engine's nanoseconds. */
   readonly time: string;
   readonly stream: 'stdout' | 'stderr';
   readonly line: string;
+  /** The log has ended before the line did. A later read may return a longer line in its place. */
+  readonly isUnfinished?: boolean;
 }
 
 export interface LogOptions {
@@ -43,6 +48,8 @@ export interface LogOptions {
   readonly tail?: number;
   /** Only lines from this time on: Unix time in seconds, or in the format of {@link LogLine.time} for an exact time. */
   readonly since?: number | string;
+  /** Few lines are expected after an exact `since`, so they are searched from the end of the log. */
+  readonly isNearEnd?: boolean;
   readonly signal?: AbortSignal;
 }
 

@@ -27,6 +27,7 @@ export {
 export type { EndpointOptions } from './endpoint.js';
 export { guardChanges } from './guard-changes.js';
 export { findLastExitCode } from './last-exit.js';
+export { readLogFrom } from './log-reader.js';
 export { readLogTail } from './log-tail.js';
 
 /**

@@ -8,8 +8,9 @@ import { ZkdError } from '../../errors.js';
 import type { LogLine, LogOptions } from '../container-io.js';
 import type { DockerConnection } from './connection.js';
 import { EngineApiError } from './errors.js';
+import { readLogLines } from './log-lines.js';
 import { createSender, type ModemRequest, type Modem, type SendRequest } from './modem.js';
-import { readLogLines, formatTimeQuery } from './streams.js';
+import { formatTimeQuery } from './streams.js';
 
 /** The value to pass where dockerode requires registry credentials, if none should be sent. */
 export const NO_CREDENTIALS = {};
@@ -18,10 +19,9 @@ export class DockerClient extends Docker {
   readonly #send: SendRequest;
   readonly #signal: AbortSignal | undefined;
 
-  /** `isPodman` enables workarounds for the features that podman silently ignores. */
   constructor(
     send: SendRequest,
-    readonly isPodman = false,
+    readonly podmanVersion?: string,
     signal?: AbortSignal,
   ) {
     const dial = (request: ModemRequest, callback: (error: unknown, response?: unknown) => void): void =>
@@ -33,9 +33,14 @@ export class DockerClient extends Docker {
     this.#signal = signal;
   }
 
+  /** Enables workarounds for the features that podman silently ignores. */
+  get isPodman(): boolean {
+    return this.podmanVersion !== undefined;
+  }
+
   /** Returns a copy of this client whose requests and responses are aborted by `signal`. */
   withSignal(signal: AbortSignal | undefined): DockerClient {
-    return new DockerClient(this.#send, this.isPodman, signal);
+    return new DockerClient(this.#send, this.podmanVersion, signal);
   }
 
   override getContainer(id: string): Docker.Container {
@@ -57,13 +62,13 @@ export class DockerClient extends Docker {
 
   /** Streams a log. dockerode's own method would keep the entire log in memory unless it is followed. */
   async openLog(
-    kind: 'container' | 'service',
+    kind: 'container' | 'libpod/container' | 'service',
     id: string,
     { follow = false, tail, since }: LogOptions,
   ): Promise<AsyncGenerator<LogLine, void, undefined>> {
     const options = { stdout: true, stderr: true, timestamps: true, follow, tail, since: formatTimeQuery(since) };
     const request = { method: 'GET', path: `/${kind}s/${encodePathSegment(kind, id)}/logs`, options, isStream: true };
-    return readLogLines((await this.#send(request, this.#signal)) as IncomingMessage);
+    return readLogLines((await this.#send(request, this.#signal)) as IncomingMessage, { isPodman: this.isPodman });
   }
 }
 
@@ -87,8 +92,8 @@ export async function negotiateClient({ agent, options, pingTimeoutMs }: DockerC
     const response = (await send({ method: 'GET', path: '/_ping', isStream: true }, signal)) as IncomingMessage;
     await text(response);
     const version = negotiateApiVersion(response.headers['api-version']);
-    const isPodman = 'libpod-api-version' in response.headers;
-    return new DockerClient(createSender(modem, version), isPodman);
+    const podmanVersion = response.headers['libpod-api-version']?.toString();
+    return new DockerClient(createSender(modem, version), podmanVersion);
   } catch (error) {
     if (error instanceof EngineApiError) return new DockerClient(createSender(modem));
     agent.destroy();

@@ -2,6 +2,7 @@
 import { addAbortSignal, type Duplex } from 'node:stream';
 import type { ContainerIoCalls } from '../container-io.js';
 import { startAttachedExec } from './attached-exec.js';
+import { readContainerLog } from './container-log.js';
 import { runExec } from './exec.js';
 import * as files from './files.js';
 import type { DockerLink } from './link.js';
@@ -54,7 +55,7 @@ export const containerIoCalls = (link: DockerLink): ContainerIoCalls => ({
     return link.stream(action, signal, async () => readFrames(connection as AsyncIterable<Buffer>));
   },
   logs: (id, options = {}) =>
-    link.stream(`read the log of container "${id}"`, options.signal, (docker) =>
-      docker.openLog('container', id, options),
+    link.stream(`read the log of container "${id}"`, options.signal, async (docker) =>
+      readContainerLog(docker, id, options),
     ),
 });

@@ -24,6 +24,12 @@ const MAX_CONCURRENT_LOGINS = 3;
 const LOGIN_TIMEOUT_MS = 3000;
 /** The requests with streamed responses. They must not occupy the pooled connections that other requests wait for. */
 const STREAMING_PATHS = /\/events\?|[?&]follow=true|\/images\/create\?|\/exec\/[^/]+\/start|\/attach\b/;
+const LOG_PATHS = /\/logs\?/;
+/**
+ * Logs that are merged stay open until all of them have responded, so they must never wait for each other's connection.
+ * This many use the pool, which saves a login.
+ */
+const MAX_POOLED_LOGS = 3;
 
 /**
  * Returns the host that `ssh` actually connects to, because the name in the URL may be an alias from ssh's
@@ -37,6 +43,7 @@ export async function resolveSshHost(target: SshTarget): Promise<string> {
 export class SshAgent extends HttpAgent {
   readonly #target: SshTarget;
   readonly #streamingAgent: StreamingAgent;
+  #pooledLogs = 0;
 
   constructor(target: SshTarget) {
     super({ keepAlive: true, maxSockets: MAX_CONNECTIONS });
@@ -47,7 +54,18 @@ export class SshAgent extends HttpAgent {
   /** Node calls this method, but its types do not declare it. */
   addRequest(request: ClientRequest, options: RequestOptions): void {
     const { addRequest } = HttpAgent.prototype as unknown as { addRequest: SshAgent['addRequest'] };
-    addRequest.call(STREAMING_PATHS.test(options.path ?? '') ? this.#streamingAgent : this, request, options);
+    addRequest.call(this.#chooseAgent(request, options.path ?? ''), request, options);
+  }
+
+  #chooseAgent(request: ClientRequest, path: string): HttpAgent {
+    if (STREAMING_PATHS.test(path)) return this.#streamingAgent;
+    if (!LOG_PATHS.test(path)) return this;
+    if (this.#pooledLogs === MAX_POOLED_LOGS) return this.#streamingAgent;
+    this.#pooledLogs += 1;
+    request.once('close', () => {
+      this.#pooledLogs -= 1;
+    });
+    return this;
   }
 
   override destroy(): void {

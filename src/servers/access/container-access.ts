@@ -3,6 +3,7 @@ import {
   composeServiceOf,
   describeState,
   isAnonymousVolume,
+  readLogFrom,
   type AttachedExec,
   type ContainerDetails,
   type Engine,
@@ -69,10 +70,8 @@ export class ContainerAccess implements ServerAccess {
   }
 
   async *streamLog({ position }: LogCursor, options: Partial<LogStreamOptions>): LogStream {
-    const since = position.since ?? options.since;
-    position.reopen();
     try {
-      for await (const line of this.engine.logs(this.id, { ...options, since })) if (position.isNew(line)) yield line;
+      yield* readLogFrom(this.engine, this.id, position, options);
     } catch (error) {
       // For example, some log drivers do not support reading.
       yield new Unavailable(`its log is unavailable: ${messageOf(error)}`, { cause: error });

@@ -36,7 +36,7 @@ export async function* streamPodLog(
   position.reopen();
   for await (const item of readContainers(source, { ...options, since })) {
     // Kubernetes rounds --since-time down to seconds.
-    if (item instanceof Unavailable || (item.time >= (since ?? '') && position.isNew(item))) yield item;
+    if (item instanceof Unavailable || (item.time >= (since ?? '') && position.advance(item))) yield item;
   }
 }
 

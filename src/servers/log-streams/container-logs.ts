@@ -1,5 +1,5 @@
 /** Reads the logs of a changing group of containers as one: the members of an ensemble, or a service's replicas. */
-import type { ContainerSummary, LogLine } from '../../engine/index.js';
+import { readLogFrom, type ContainerSummary, type LogLine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
 import { systemClock, type Clock } from '../../runtime/async/retry-until.js';
 import { LogPosition } from '../../runtime/text/log-position.js';
@@ -28,15 +28,15 @@ export async function* readContainerLogs<Line extends LogLine>(
   context: ContainerLogsContext,
 ): AsyncGenerator<readonly Line[], void, undefined> {
   const { engine, signal, clock = systemClock } = context;
-  const positions = new Map(group.containers.map(({ id }) => [id, new LogPosition()]));
+  const positions = new Map<string, LogPosition>();
 
   async function* readExistingLog(container: ContainerSummary, lineCount: number | undefined): AsyncIterable<Line> {
-    const position = positions.get(container.id);
+    const position = new LogPosition();
+    positions.set(container.id, position);
+    const options = { tail: lineCount, since, signal, postponesUnfinished: follow && container.state === 'running' };
     try {
-      for await (const line of engine.logs(container.id, { tail: lineCount, since, signal })) {
-        position?.isNew(line);
+      for await (const line of readLogFrom(engine, container.id, position, options))
         yield group.toLine(line, container);
-      }
     } catch (error) {
       // The engine reports a dead container like one that was removed while other logs were being read.
       if (hasReason(error, 'no-such-container')) {

@@ -3,7 +3,7 @@
  * running is reopened, and so is that of a container that starts again. Engine events only make zkd notice changes
  * sooner: the containers are also listed every few seconds, so a missed event does no harm.
  */
-import type { ContainerSummary, Engine, Labels, LogLine } from '../../engine/index.js';
+import { readLogFrom, type ContainerSummary, type Engine, type Labels, type LogLine } from '../../engine/index.js';
 import { hasCode, hasReason } from '../../errors.js';
 import type { Clock } from '../../runtime/async/retry-until.js';
 import { LogPosition } from '../../runtime/text/log-position.js';
@@ -13,11 +13,13 @@ export interface ContainerGroup<Line> {
   /** The labels that all containers of the group have. They limit the engine's events. */
   readonly labels: Labels;
   list(): Promise<readonly ContainerSummary[]>;
-  /** Whether the log of a listed container is read. */
+  /** Whether the log of a listed container was requested. */
   isSelected(container: ContainerSummary): boolean;
   toLine(line: LogLine, container: ContainerSummary): Line;
   /** Decides about a log that cannot be read. Without this, the failure ends all logs. */
   onUnreadable?(container: ContainerSummary, error: unknown): void;
+  /** Whether a container's log is given up. */
+  isUnreadable?(container: ContainerSummary): boolean;
 }
 
 /** If `signal` aborts, reading stops and rejects with the signal's reason. */
@@ -77,7 +79,7 @@ export class FollowedContainers<Line> {
     this.#options = options;
   }
 
-  /** Yields each log that has to be read, until the group is removed or the signal aborts. */
+  /** Yields each log that has to be read, until the group is removed or unreadable, or the signal aborts. */
   async *find(): AsyncGenerator<AsyncIterable<Line>, void, undefined> {
     const { clock, positions, signal } = this.#options;
     for (const id of positions.keys()) this.#unread.add(id);
@@ -88,6 +90,7 @@ export class FollowedContainers<Line> {
     try {
       while (!signal.aborted) {
         const containers = await this.#listContainers();
+        if (containers && this.#isUnreadable(containers)) break;
         if (containers) this.#forgetRemoved(containers);
         for (const container of containers ?? []) if (this.#needsReading(container)) yield this.#read(container);
         goneAt = containers?.length === 0 ? (goneAt ?? clock.now()) : undefined;
@@ -100,6 +103,12 @@ export class FollowedContainers<Line> {
       finished.abort();
       await watching;
     }
+  }
+
+  /** Whether waiting is useless, because containers are running and no log can be read. */
+  #isUnreadable(containers: readonly ContainerSummary[]): boolean {
+    const isRunning = containers.some(({ state }) => state === 'running');
+    return isRunning && containers.every((container) => this.#group.isUnreadable?.(container));
   }
 
   /** Reports a group in which nothing runs. Returns the time until the next poll. */
@@ -149,25 +158,24 @@ export class FollowedContainers<Line> {
   #needsReading(container: ContainerSummary): boolean {
     const { id, state } = container;
     const { positions } = this.#options;
-    if (!this.#group.isSelected(container) || this.#open.has(id)) return false;
+    if (!this.#group.isSelected(container) || this.#group.isUnreadable?.(container) || this.#open.has(id)) return false;
     return state === 'running' || this.#unread.has(id) || !positions.has(id);
   }
 
   /** Follows the log until the container stops, then reads once more to get lines that were missed at the end. */
   async *#read(container: ContainerSummary): AsyncIterable<Line> {
-    const { engine, positions, signal } = this.#options;
+    const { engine, positions, signal, since } = this.#options;
     const { id } = container;
     const position = positions.get(id) ?? new LogPosition();
     positions.set(id, position);
     this.#unread.delete(id);
     this.#open.add(id);
+    // Podman drops lines if it is still behind when it finds that a followed container has exited.
+    const passes = container.state === 'exited' ? [false] : [true, false];
     try {
-      for (const follow of [true, false]) {
-        const since = position.since ?? this.#options.since;
-        position.reopen();
-        for await (const line of engine.logs(id, { follow, signal, since }))
-          if (position.isNew(line)) yield this.#group.toLine(line, container);
-      }
+      for (const follow of passes)
+        for await (const line of readLogFrom(engine, id, position, { follow, signal, since }))
+          yield this.#group.toLine(line, container);
       this.#failures.delete(id);
     } catch (error) {
       this.#handleReadError(container, error);

@@ -347,6 +347,34 @@ describe('a reachable engine', () => {
     },
   );
 
+  it('keeps many logs open at once over ssh', { tags: ['sshd'] }, async () => {
+    const sshd = await startSshd(mkdtempSync(join(folder, 'sshd-')));
+    process.env['PATH'] = sshd.path();
+    const engine = await openEngine({ dockerHost: `ssh://127.0.0.1:${sshd.port}` });
+    const name = `zkd-${RUN}-logs`;
+    const command = ['seq', '20000'];
+    const id = await engine.createContainer({
+      name,
+      image: IMAGE,
+      network: 'none',
+      labels: { 'zkd.test': RUN },
+      command,
+    });
+    const stop = new AbortController();
+    try {
+      await engine.startContainer(id);
+      await expect.poll(() => engine.findContainer(id), { timeout: 30_000 }).toMatchObject({ state: 'exited' });
+      const logs = Array.from({ length: 8 }, () => engine.logs(id, { signal: stop.signal })[Symbol.asyncIterator]());
+      for (const first of await Promise.all(logs.map((log) => log.next())))
+        expect(first).toMatchObject({ value: { line: '1' } });
+    } finally {
+      stop.abort();
+      await engine.removeContainer(id, { force: true, anonymousVolumes: true });
+      await engine.close();
+      await sshd.close();
+    }
+  });
+
   it('reports the error of ssh if the login fails', async () => {
     writeFileSync(join(folder, 'ssh'), '#!/bin/sh\necho "ann@far: Permission denied (publickey)." >&2\nexit 255\n', {
       mode: 0o755,

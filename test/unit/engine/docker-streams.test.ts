@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readFrames, readLines, readLogLines, formatTimeQuery } from '../../../src/engine/docker/streams.js';
+import { readLogLines } from '../../../src/engine/docker/log-lines.js';
+import { readFrames, readLines, formatTimeQuery } from '../../../src/engine/docker/streams.js';
 import type { Frame } from '../../../src/engine/docker/streams.js';
 
 const TIME = '2026-11-22T15:48:30.571546446Z';
@@ -105,7 +106,7 @@ describe('a log', () => {
       encode('stderr', `${LATER} between\n`),
       encode('stdout', Buffer.concat([Buffer.from(`${LATER} `), line.subarray(11), Buffer.from('\n')])),
     ]);
-    expect(await collect(readLogLines(source(bytes)))).toEqual([
+    expect(await collect(readLogLines(source(bytes), { isPodman: true }))).toEqual([
       { time: LATER, stream: 'stderr', line: 'between' },
       { time: TIME, stream: 'stdout', line: line.toString() },
     ]);

@@ -5,7 +5,7 @@ import { exposesLoopbackPorts } from '../../../src/engine/docker/loopback-ports.
 const SERVER = { Name: 'build', OperatingSystem: 'Debian GNU/Linux 12', KernelVersion: '6.1.0', SecurityOptions: null };
 
 const engineWith = (facts: object, isPodman = false): DockerClient =>
-  new DockerClient(async () => ({ ...SERVER, Version: '27.5.1', ...facts }), isPodman);
+  new DockerClient(async () => ({ ...SERVER, Version: '27.5.1', ...facts }), isPodman ? '5.8.2' : undefined);
 
 it.each(['20.10.24+dfsg1', '27.5.1'])('Docker %s exposes the ports on 127.0.0.1', async (Version) => {
   expect(await exposesLoopbackPorts(engineWith({ Version }))).toBe(true);

@@ -42,7 +42,8 @@ export function readReplicaLogs(
     containers,
     labels: {},
     list,
-    isSelected: ({ id }: ContainerSummary) => !unreadable.has(id),
+    isSelected: () => true,
+    isUnreadable: ({ id }: ContainerSummary) => unreadable.has(id),
     toLine: ({ time, stream, line }: LogLine, { id, name }: ContainerSummary): ReplicaLine => ({
       time,
       container: names.get(id) ?? name,

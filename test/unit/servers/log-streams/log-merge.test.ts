@@ -139,7 +139,7 @@ describe('a position in a log', () => {
           position.reopen();
           // The engine returns the lines from that time on, and the log has grown in the meantime.
           const available = log.slice(0, cut).filter(({ time }) => since === undefined || time >= since);
-          for (const line of available) if (position.isNew(line)) seen.push(line);
+          for (const line of available) if (position.advance(line)) seen.push(line);
         }
         expect(seen).toEqual(log);
       }),

@@ -1,0 +1,114 @@
+/** Tests the reading of a container's log against the responses of several engines. */
+import { Readable } from 'node:stream';
+import { describe, expect, it } from 'vitest';
+import { DockerClient } from '../../../src/engine/docker/client.js';
+import { readContainerLog } from '../../../src/engine/docker/container-log.js';
+import { readLogLines } from '../../../src/engine/docker/log-lines.js';
+import { readLogFrom, type Engine, type LogLine, type LogOptions } from '../../../src/engine/index.js';
+import { LogPosition } from '../../../src/runtime/text/log-position.js';
+
+type Entry = readonly [time: string, text: string, stream?: 1 | 2];
+
+const at = (ms: number): string => new Date(Date.UTC(2026, 0, 1) + ms).toISOString().replace('Z', '000001Z');
+const numbered = (count: number): Entry[] => Array.from({ length: count }, (_, index) => [at(index), `${index}\n`]);
+
+function toFrame([time, text, stream = 1]: Entry): Buffer {
+  const frame = Buffer.concat([Buffer.alloc(8), Buffer.from(`${time} ${text}`)]);
+  frame[0] = stream;
+  frame.writeUInt32BE(frame.length - 8, 4);
+  return frame;
+}
+
+async function collect(lines: AsyncIterable<LogLine>): Promise<string[]> {
+  const texts: string[] = [];
+  for await (const { line } of lines) texts.push(line);
+  return texts;
+}
+
+/** Returns a reader for a log that may grow. As in Docker 24, `since` ends at the first match. */
+function open(log: readonly Entry[], podmanVersion?: string) {
+  const tails: (number | undefined)[] = [];
+  const docker = new DockerClient(async ({ path, options }) => {
+    if (!path.endsWith('/logs')) return { Config: { Tty: false } };
+    const { tail, since = 0 } = options as { tail?: number; since?: string };
+    tails.push(tail);
+    const entries = log.slice(-(tail ?? log.length));
+    const start = entries.findIndex(([time]) => Date.parse(time) / 1000 >= Number(since));
+    return Readable.from(start === -1 ? [] : entries.slice(start).map(toFrame));
+  }, podmanVersion);
+  const engine = {
+    logs: (id: string, options: LogOptions) => readContainerLog(docker, id, options),
+  } as unknown as Engine;
+  const position = new LogPosition();
+  return { tails, read: (options: LogOptions = {}) => collect(readLogFrom(engine, 'web', position, options)) };
+}
+
+describe('a log that is read again', () => {
+  it('is not decoded from its start', async () => {
+    const log = numbered(2000);
+    const { read, tails } = open(log);
+    expect(await read({ tail: 1 })).toEqual(['1999']);
+    log.push([at(2000), 'new\n']);
+    expect(await read({ follow: true })).toEqual(['new']);
+    expect(tails).not.toContain(undefined);
+  });
+
+  it('is not continued with a tail on podman, which loses lines after one', async () => {
+    const { read, tails } = open(numbered(3), '5.8.2');
+    await read();
+    await read({ follow: true });
+    expect(tails).toEqual([undefined, undefined]);
+  });
+
+  it('loses nothing if more lines have arrived than the first tail holds', async () => {
+    const log = numbered(10);
+    const { read } = open(log);
+    await read();
+    log.push(...numbered(1500).slice(10));
+    expect(await read()).toHaveLength(1490);
+  });
+
+  it('neither repeats nor loses lines whose times go backwards', async () => {
+    const log: Entry[] = [...numbered(3), [at(9000), 'late\n'], [at(5000), 'early\n', 2]];
+    const { read } = open(log);
+    await read();
+    expect(await read()).toEqual([]);
+    log.push([at(4000), 'earlier\n']);
+    expect(await read()).toEqual(['earlier']);
+  });
+
+  it('continues after a rotation has removed the last known line', async () => {
+    const log = numbered(3);
+    const { read } = open(log);
+    await read();
+    log.splice(0, 3, [at(9000), 'new\n', 2]);
+    expect(await read()).toEqual(['new']);
+  });
+
+  it('counts the equal lines before a tail that have its time', async () => {
+    const ping: Entry = ['2026-01-01T05:30:00+05:30', 'ping\n'];
+    const log = Array.from({ length: 300 }, () => ping);
+    const { read } = open(log, '5.4.2');
+    expect(await read({ tail: 2 })).toHaveLength(2);
+    log.push(ping);
+    expect(await read()).toHaveLength(1);
+  });
+});
+
+describe('the log of a terminal', () => {
+  const parse = (...chunks: string[]) => collect(readLogLines(Readable.from(chunks.map((text) => Buffer.from(text)))));
+
+  it("keeps a program's own times", async () => {
+    expect(await parse(`${at(5)} ${at(4)} started\r\n`)).toEqual([`${at(4)} started`]);
+  });
+
+  it('is the same if a chunk ends inside the time of a part', async () => {
+    const log = `${at(1)} ${'x'.repeat(16_384)}${at(1)} y${at(2)} next\r\n`;
+    expect(await parse(log.slice(0, 16_425), log.slice(16_425))).toEqual([`${'x'.repeat(16_384)}y`, 'next']);
+  });
+
+  it('splits a line that never ends', async () => {
+    const lines = await parse(...Array.from({ length: 128 }, () => `${at(1)} ${'x'.repeat(16_384)}`));
+    expect(lines.map(({ length }) => length)).toEqual([2 ** 20, 2 ** 20]);
+  });
+});
