@@ -15,6 +15,7 @@ import { inspectionBenches } from './inspection.js';
 import { kubernetesBenches } from './kubernetes.js';
 import { PREFIX } from './leftovers.js';
 import { lockBenches } from './locks.js';
+import { logBenches } from './logs.js';
 import { timeProcess } from './measure.js';
 import { registryBenches } from './registry.js';
 import { secureBenches } from './secure.js';
@@ -58,6 +59,7 @@ export function allBenches({ image, ...options }) {
     distantBenches,
     explorationBenches,
     registryBenches,
+    logBenches,
     engineRestartBenches,
     lockBenches,
     inspectionBenches,

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** Omits the extra certificates, because reading them takes Node longer than the rest of its startup. */
-const BASE_ENV = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
+export const BASE_ENV = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
 
 /**
  * Returns the run time of a process in milliseconds. Rejects unless the process exits with code 0. `input` is its
