@@ -51,6 +51,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         'curator',
         'kazoo',
         'kerberos',
+        'podman',
         'compose',
         'actionlint',
         'python',
@@ -94,7 +95,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       const result = await sandbox.setup([], machineEngine);
       expect(result).toMatchObject({ exitCode: 0, stderr: '' });
       expect(result.stdout, 'what only tests need').not.toMatch(
-        /^(client|curator|kazoo|kerberos|docker|compose|node) /m,
+        /^(client|curator|kazoo|kerberos|podman|docker|compose|node) /m,
       );
       expect(await sandbox.calls()).toEqual([install, 'npm run build']);
     });
@@ -106,7 +107,9 @@ describe('bin/setup', { tags: ['root'] }, () => {
       expect(result).toMatchObject({ exitCode: 0, stderr: '' });
       expect(result.stdout).toMatch(/^packages +none missing$/m);
       expect(result.stdout).toMatch(/^images +\S+:3\.9 is there$/m);
-      expect(result.stdout).not.toMatch(/^(client|curator|kazoo|kerberos|compose|node|kubernetes|solr) |:3\.8 /m);
+      expect(result.stdout).not.toMatch(
+        /^(client|curator|kazoo|kerberos|podman|compose|node|kubernetes|solr) |:3\.8 /m,
+      );
     });
 
     it('calls no package manager if everything is installed', async () => {
@@ -125,6 +128,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         /^curator +its jars are in /m,
         /^kazoo +it is in /m,
         /^kerberos +its KDC is in /m,
+        /^podman +it is in /m,
         /^docker +the docker CLI is there$/m,
         /^compose +docker compose is in \S+$/m,
         /^actionlint +it is in /m,

@@ -33,8 +33,8 @@ node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
   --with-tests  install what all tests and benchmarks need: an image of
                 ZooKeeper 3.9.3, a C compiler, a JDK and the Curator client,
                 python3 and the kazoo client, the npm package zookeeper, the
-                docker CLI, docker compose, sshd and a Kerberos KDC (neither
-                is started), zsh, ShellCheck, actionlint, Ruff, mypy, the
+                docker CLI, docker compose, podman, sshd and a Kerberos KDC
+                (none is started), zsh, ShellCheck, actionlint, Ruff, mypy, the
                 programs of a Kubernetes node, Solr, Kafka, the supported
                 releases of Node, and Chromium (only on Debian)
   --with-soak   like --with-tests, plus Go, Traefik and journald for the soak run

@@ -25,6 +25,7 @@ import {
   provideGo,
   provideKazoo,
   provideKerberos,
+  providePodman,
 } from './test-tools.js';
 
 /** @typedef {import('./options.js').Options} Options */
@@ -110,6 +111,7 @@ function stepsForRemainingTests({ isPartial: isOptional, forbidsSkipping }) {
     { name: 'curator', isOptional, run: provideCurator },
     { name: 'kazoo', isOptional, run: provideKazoo },
     { name: 'kerberos', isOptional, run: provideKerberos },
+    { name: 'podman', isOptional, run: providePodman },
     { name: 'compose', isOptional, run: provideCompose },
     { name: 'node', isOptional, run: provideNodeReleases },
     // The downloads are large, so a partial run leaves them out.

@@ -76,6 +76,17 @@ const KERBEROS_PACKAGES = [
   'libkeyutils1',
 ];
 const KERBEROS_PROGRAMS = ['sbin/krb5kdc', 'sbin/kdb5_util', 'sbin/kadmin.local', 'bin/kinit', 'bin/klist'];
+/** Podman, and the libraries that it needs besides those of a system with Docker. */
+const PODMAN_PACKAGES = [
+  'podman',
+  'conmon',
+  'libassuan0',
+  'libdevmapper1.02.1',
+  'libglib2.0-0',
+  'libgpgme11',
+  'libsubid4',
+];
+const PODMAN_PROGRAMS = ['bin/podman', 'bin/conmon'];
 const GO_PACKAGES = ['golang-1.24-go', 'golang-1.24-src', 'golang-github-go-zookeeper-zk-dev'];
 
 /** @param {string[]} names */
@@ -138,14 +149,41 @@ export async function provideKerberos(runner) {
   await requireDebianArchive(runner, 'download Kerberos');
   report('kerberos', `unpacking its KDC into ${folder}`);
   const root = await unpackPackages(runner, 'bookworm', KERBEROS_PACKAGES);
+  copyPrograms(root, KERBEROS_PROGRAMS, folder);
+  writeStamp(folder, stamp);
+}
+
+/**
+ * Unpacks the oldest podman that zkd supports. Installing it would add services and networks to the machine.
+ * @param {Runner} runner
+ */
+export async function providePodman(runner) {
+  const folder = join(CACHE, 'podman');
+  const stamp = stampOf([...PODMAN_PACKAGES, ...PODMAN_PROGRAMS]);
+  if (readStamp(folder) === stamp) {
+    report('podman', `it is in ${folder}`);
+    return;
+  }
+  await requireDebianArchive(runner, 'download podman');
+  report('podman', `unpacking it into ${folder}`);
+  copyPrograms(await unpackPackages(runner, 'bookworm', PODMAN_PACKAGES), PODMAN_PROGRAMS, folder);
+  writeStamp(folder, stamp);
+}
+
+/**
+ * Fills `folder` with these programs in `bin`, and with all unpacked libraries in `lib`.
+ * @param {string} root
+ * @param {string[]} programs
+ * @param {string} folder
+ */
+function copyPrograms(root, programs, folder) {
   emptyFolder(folder);
-  for (const program of KERBEROS_PROGRAMS) cpSync(join(root, 'usr', program), join(folder, 'bin', basename(program)));
+  for (const program of programs) cpSync(join(root, 'usr', program), join(folder, 'bin', basename(program)));
   // The libraries are in folders that are named after the architecture.
   for (const parent of [join(root, 'lib'), join(root, 'usr/lib')].filter((path) => existsSync(path))) {
     for (const name of readdirSync(parent).filter((entry) => entry.includes('-linux-')))
       cpSync(join(parent, name), join(folder, 'lib'), { recursive: true, verbatimSymlinks: true });
   }
-  writeStamp(folder, stamp);
 }
 
 /** @param {Runner} runner */

@@ -47,6 +47,11 @@ const GROUPS = {
     "MIT Kerberos from apt, the system's GSSAPI library, and keytool",
     `${isInstalled('kerberos')} && command -v keytool && /sbin/ldconfig -p | grep -q libgssapi_krb5`,
   ],
+  podman: [
+    'logs on podman',
+    'root, runc, and podman from bin/setup',
+    `${isInstalled('podman')} && test "$(id -u)" = 0 && command -v runc`,
+  ],
   compose: ['compose files of the manual, .env files', 'docker compose', '"$COMPOSE" version'],
   'npm-client': ['ZKD_CLIENT=zookeeper', 'the npm package zookeeper, which is compiled', isInstalled('npm-client')],
   'node-releases': [
