@@ -9,7 +9,7 @@ export interface LogReadOptions extends LogOptions {
   readonly postponesUnfinished?: boolean;
 }
 
-type Lines = AsyncIterable<LogLine>;
+type Lines = AsyncIterable<LogLine, void>;
 
 /** What a read has returned. The count and the times are those of the finished lines. */
 interface Extent {
