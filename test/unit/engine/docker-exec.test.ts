@@ -20,7 +20,7 @@ async function run({ chunks = [] as string[], ExitCode = 0, isPodman = false }) 
       : { Id: 'e1', Running: false, ExitCode };
   };
   const options = { command: ['nope'], hasInput: false, terminal: { columns: 91, rows: 17 } };
-  const docker = new DockerClient(send, isPodman);
+  const docker = new DockerClient(send, isPodman ? '4.3.1' : undefined);
   const exec = await startAttachedExec(docker, 'c1', options, { action: 'run', endpoint: ENDPOINT });
   let output = '';
   for await (const { data } of exec.output) output += String(data);
