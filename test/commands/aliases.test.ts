@@ -5,6 +5,7 @@ import { resolveCommandAliases } from '../../src/cli/hints/command-aliases.js';
 import { resolveFlagAliases } from '../../src/cli/hints/flag-aliases.js';
 import { COMMAND_ALIASES } from '../../src/cli/hints/table/commands.js';
 import { FLAG_ALIASES } from '../../src/cli/hints/table/flags.js';
+import { separateUsersCommand } from '../../src/cli/input/bare-command.js';
 import { readInvocation, type Invocation } from '../../src/cli/input/invocation.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { flagsOf, loadCommands } from '../support/commands.js';
@@ -18,7 +19,7 @@ const commands = Array.from(await loadCommands(), ([id, command]) => ({
   flags: Object.keys(flagsOf(command)),
   definitions: flagsOf(command),
   // Some aliases depend on the other words of the line.
-  argv: ['/a'],
+  operands: ['/a'],
 })).toSorted((a, b) => b.name.length - a.name.length);
 type Command = (typeof commands)[number];
 
@@ -194,6 +195,14 @@ describe('a command line', () => {
     ['containers exec -iT web cat', 'containers exec -i --no-tty web -- cat'],
     ['containers scale web=3', 'containers rollout web --replicas 3'],
     ['--cluster a service scale -y web=3 -e A=1', 'containers rollout --cluster a web --replicas 3 -y -e A=1'],
+    ['containers scale --no-agent web=3', 'containers rollout web --replicas 3 --no-agent'],
+    ['containers ps --filter service=web', 'containers ls web'],
+    ['kv get -recurse shop', 'config export shop'],
+    ['znode export --cluster a --json /s -o f.json', 'znode export --cluster a --json /s f.json'],
+    ['containers run -d nginx prog --rm', 'containers run nginx -- prog --rm'],
+    ['containers run nginx sleep 9 --dry-run', 'containers run nginx -- sleep 9 --dry-run'],
+    ['containers exec --user root web git log -- file', 'containers exec --user root web -- git log -- file'],
+    ['lock run /a --no-wait git log -- file', 'lock run /a --no-wait -- git log -- file'],
     ['get -R /a', 'znode ls --recursive --data /a'],
     ['lock /a --wait 5s make', 'lock run /a --wait 5s -- make'],
     ['cluster up -d --java-options -d --set -p', 'cluster up --java-options -d --set -p'],
@@ -219,7 +228,16 @@ describe('a command line', () => {
     'znode grep -v jdbc /a',
     'znode grep /a /b',
     'znode export -o a.jsonl /a',
+    'znode export --auth-file /login -o /a.jsonl /a',
     'znode du -h',
+    'znode ls -h',
+    'znode ls /a --prefix',
+    'znode watch /a --prefix',
+    'leader run /a --on-elected echo elected -- make',
+    'lock run /a --wait=5 seconds -- make',
+    'containers run --tag blue green nginx -- date',
+    'containers run --port 80 nginx web -- date',
+    'containers exec --env A=1 B=2 web -- date',
     'cluster upgrade zk',
     'cluster kill zk',
     'cluster up -e ZOO_SERVERS=server.1=a:2888:3888',
@@ -241,6 +259,17 @@ describe('a command line', () => {
     'cluster exec ls /data',
     '--cluster a',
   ])('"%s" is left as it is', async (line) => expect(await resolve(line)).toBe(line));
+});
+
+it.each([
+  ['lock run /a --bad echo --help', 'lock run /a --bad echo'],
+  ['lock run /a --wait 5 seconds --help -- make --help', 'lock run /a --wait 5 seconds -- make --help'],
+  ['lock run /a --bad --help', 'lock run /a --bad --help'],
+  ['lock run /a --help echo', 'lock run /a --help echo'],
+  ['containers run -d nginx prog --rm --help', 'containers run -d nginx -- prog --rm --help'],
+])('oclif looks for --help in "%s" as in "%s"', (line, expected) => {
+  const separated = separateUsersCommand(line.split(' '), () => findCommand(line)?.definitions ?? {});
+  expect(separated.join(' ')).toBe(expected);
 });
 
 it('an ordinary command line does not need the table', async () => {

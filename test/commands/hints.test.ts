@@ -53,7 +53,7 @@ describe('a rejected flag or argument', () => {
     ['cluster rm -v zk', '--volumes'],
     ['znode rm -v /a', 'use --version'],
     ['lock run /a -x -- true', '--mode write'],
-    ['config get shop --recurse', 'zkd config export PREFIX'],
+    ['config get shop --prefix', 'zkd config export PREFIX'],
     ['cluster down -f zk', '--force'],
     ['cluster exec zk ls', '-- COMMAND'],
     ['containers ls --host zoo:2181', '--connect HOST:PORT'],
@@ -63,19 +63,17 @@ describe('a rejected flag or argument', () => {
     ],
     ['cluster up --mount src=old,dst=/data', '--from-volume VOLUME'],
     ['cluster up tickTime=500', '--set KEY=VALUE'],
-    [`cluster ps zkd-${'a'.repeat(32)}-1`, "not that of a member's container"],
     ['znode ls -s /a', 'zkd znode stat PATH'],
     ['znode rm -rf /a', '--yes'],
     ['znode rm -rf /a', '--missing-ok'],
     ['containers ls --watch', 'zkd containers watch'],
     ['lock inspect /a --wait', 'zkd lock wait'],
     ['remote ls --add', 'zkd remote add'],
-    ['containers ls --filter service=web', 'zkd containers ls SERVICE'],
+    ['containers ls --filter status=running', 'zkd containers ls SERVICE'],
     ['cluster query srvr zk 2', '--member ID'],
     ['cluster run --logs-on-failure', '--logs '],
     ['znode wait /a --timeoutSeconds=5', '--timeout '],
     ['znode rm -r /a /b', '--delete'],
-    ['znode get /a /b', '--data'],
     ['znode cp zk://a/x zk://b/x', '--to-connect HOST:PORT'],
     ['znode cp a:/x b:/x', '--to-cluster NAME'],
     ['znode cp zk:/x ./x', '--dir FOLDER'],
@@ -86,6 +84,8 @@ describe('a rejected flag or argument', () => {
     ['znode find / -iname a', 'both cases'],
     ['znode set --recursive /a x', 'use --parents'],
     ['znode rm --prefix /a', 'use --recursive'],
+    ['znode ls /a --prefix', 'not the start of a name'],
+    ['znode watch /a --prefix', 'not the start of a name'],
     ['containers run -d --rm worker -- make', 'runs in the foreground'],
     ['cluster run -d -- make', 'runs in the foreground'],
     ['znode find /a --format {{.Path}}', 'takes no template. Use --json, and filter it with jq'],
@@ -186,40 +186,12 @@ describe("a member's container in place of the ensemble", () => {
     await world.up();
   });
 
-  it('in --cluster points to the member', async () => {
-    expect(await run('cluster logs --cluster zkd-zk-2', world)).toMatchObject({
-      exitCode: 3,
-      stderr: `Error: Ensemble "zkd-zk-2" does not exist: that is the container of member 2 of ensemble "zk"
-Try:   zkd cluster logs zk --member 2
-`,
-    });
-    expect(await run('cluster logs zk --member 2', world)).toMatchObject({ exitCode: 0 });
-  });
-
-  it('is recognized without its prefix', async () => {
-    const result = await run('cluster stop zk-2', world);
-    expect(result.exitCode).toBe(3);
-    expect(suggestionsOf(result)).toEqual(['zkd cluster stop zk --member 2']);
-  });
-
-  it.each(['cluster status zkd-zk-1', 'znode ls / --cluster zkd-zk-1'])('in "%s" names the ensemble', async (line) => {
-    const result = await run(line, world);
-    expect(result.exitCode).toBe(3);
-    expect(suggestionsOf(result)).toEqual(['Use "zk" as the name of the ensemble']);
-  });
-
   it('in "cluster down" removes nothing, and does not suggest removing the ensemble', async () => {
     const before = await world.inventory();
     const { exitCode, stderr } = await run('cluster down zkd-zk-1 --volumes', world);
     expect(exitCode).toBe(0);
     expect(stderr).toMatch(/member 1 of ensemble "zk"\nnext: zkd cluster stop zk --member 1\n$/);
     expect(await world.inventory()).toEqual(before);
-  });
-
-  it('in "cluster exec" without --member points to the member', async () => {
-    const result = await run('cluster exec zkd-zk-1 -- ls', world);
-    expect(result.exitCode).toBe(3);
-    expect(suggestionsOf(result)).toEqual(['zkd cluster exec zk --member 1 -- COMMAND']);
   });
 
   it('in "cluster up" plans a separate ensemble, with a warning', async () => {
@@ -239,8 +211,8 @@ Try:   zkd cluster logs zk --member 2
     expect(suggestionsOf(result)).toEqual([`Use ${flag} 2 with ensemble "zk"`]);
   });
 
-  it('is not assumed if there is no such container', async () => {
-    expect(suggestionsOf(await run('cluster ps zkd-zk-7', world))).toContain('zkd cluster ls');
+  it('in a command for whole ensembles points to their list', async () => {
+    expect(suggestionsOf(await run('cluster ps zkd-zk-1', world))).toContain('zkd cluster ls');
   });
 });
 

@@ -28,7 +28,7 @@ describe.each([
     const { run } = await createChangeWorld();
     const expected = { exitCode: 0, stdout: names, stderr: '' };
     expect(await run(id, `${line} -q`)).toMatchObject(expected);
-    expect(await run(id, `${line} -q --quiet`, { env: { ZKD_OUTPUT: 'json' } })).toMatchObject(expected);
+    expect(await run(id, `${line} -q --quiet`)).toMatchObject(expected);
   });
 
   it('prints only the rows for --no-headers', async () => {
@@ -62,3 +62,12 @@ it('--no-headers also applies to the table of a template, and to a narrow termin
   expect((await run('cluster:ls', '--no-headers --format table{{.Name}}')).stdout).toBe('zk\n');
   expect((await run('cluster:ps', '--no-headers', { tty: true, columns: 10 })).stdout).not.toContain('CONTAINER');
 });
+
+it.each<Record<string, string>>([{ ZKD_OUTPUT: 'yaml' }, { ZKD_OUTPUT: 'wide' }, { ZKD_LONG: '1' }])(
+  '-q keeps the format of %j',
+  async (env) => {
+    const { run } = await createChangeWorld();
+    const { stdout } = await run('znode:ls', '/app', { env });
+    expect(await run('znode:ls', '/app -q', { env })).toMatchObject({ exitCode: 0, stdout });
+  },
+);

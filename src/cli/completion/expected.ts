@@ -46,6 +46,7 @@ const ARGUMENT_SOURCES: ReadonlyMap<string, CandidateSource> = new Map([
   ['file', 'file'],
   ['template', 'file'],
   ['remote', 'remote'],
+  ['member', 'member'],
 ]);
 const ZNODE_FLAGS = ['root', 'registry'];
 const HELP: Candidate = { value: '--help', description: 'Show the help.' };

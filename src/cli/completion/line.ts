@@ -2,6 +2,7 @@
  * Parses an unfinished command line. It finds the command, the arguments and flags entered so far, and any flag that
  * still needs a value. Pure.
  */
+import { acceptsBareCommand } from '../hints/table/scope.js';
 
 /** A flag as the manifest describes it, with the fields that completion uses. */
 export interface SurfaceFlag {
@@ -47,7 +48,7 @@ export interface ParsedLine {
   readonly flags: ReadonlyMap<string, readonly string[]>;
   /** The flag whose value is the next word. */
   readonly pending: SurfaceFlag | undefined;
-  /** Whether there is a `--` before the cursor. */
+  /** Whether there is a `--`, or the first word of the user's command, before the cursor. */
   readonly isChild: boolean;
 }
 
@@ -73,17 +74,20 @@ export function parseLine(command: SurfaceCommand, words: readonly string[]): Pa
   const flags = new Map<string, string[]>();
   const addFlag = (name: string, ...values: string[]): void =>
     void flags.set(name, [...(flags.get(name) ?? []), ...values]);
+  let mayHaveCommand = acceptsBareCommand({ name: command.id.replaceAll(':', ' '), flags: [] });
   const remaining = [...words];
   while (remaining.length > 0) {
     const word = remaining.shift() ?? '';
     if (word === '--') return { args, flags, pending: undefined, isChild: true };
     if (!word.startsWith('-') || word === '-') {
+      if (mayHaveCommand && args.length > 0) return { args, flags, pending: undefined, isChild: true };
       args.push(word);
       continue;
     }
     const { flag, value } = findFlag(command, word);
-    if (!flag) continue;
-    if (flag.type === 'boolean') addFlag(flag.name);
+    // After an unknown flag, the next word may be the value of an alias.
+    if (!flag) mayHaveCommand = false;
+    else if (flag.type === 'boolean') addFlag(flag.name);
     else if (value !== undefined) addFlag(flag.name, value);
     else if (remaining.length > 0) addFlag(flag.name, remaining.shift() ?? '');
     else return { args, flags, pending: flag, isChild: false };

@@ -5,7 +5,7 @@ import { COMMAND_ALIASES, OPERANDS, type CommandAlias } from './table/commands.j
 import { LEADING_FLAGS } from './table/flags.js';
 
 /** In these commands, `-h` asks for sizes with units. */
-const SHOWS_SIZES = /^(?:(?:cluster )?df|(?:cluster|znode) du)\b/;
+const SHOWS_SIZES = /^(?:(?:cluster )?df|(?:cluster|znode) du|znode (?:ls|list))\b/;
 
 /** Returns the command line with zkd's own command first. A line without an alias stays as it is. */
 export function resolveCommandAliases(args: readonly string[]): readonly string[] {

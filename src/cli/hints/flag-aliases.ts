@@ -3,15 +3,20 @@
  * flag of the command nor a value. Pure.
  */
 import type { FlagDefinition, Invocation } from '../input/invocation.js';
-import { acceptsBareCommand, rejectsStrayValues, translateArgument } from './table/arguments.js';
+import { rejectsStrayValues, translateArgument } from './table/arguments.js';
 import { FLAG_ALIASES, type FlagAlias } from './table/flags.js';
+import { acceptsBareCommand } from './table/scope.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 
 export interface ResolvedLine {
   readonly argv: string[];
   /** The user's command, which is never changed. */
   readonly child: readonly string[] | undefined;
+  /** The arguments and the unknown flags before the user's command. */
+  readonly operands: readonly string[];
 }
+
+type Call = Pick<Invocation, 'command' | 'flags' | 'child'>;
 
 interface KnownFlags {
   /** Whether a flag of the command takes a value, for each of its spellings. */
@@ -42,38 +47,42 @@ const looksLikeValue = (word: string): boolean =>
  * `argv` has the words before `--`. Unknown flags stay as they are, so that the parser reports them. If the user's
  * command starts without `--`, all later words are its own, even a `--`.
  */
-export function resolveFlagAliases(
-  argv: readonly string[],
-  { command, flags, child }: Pick<Invocation, 'command' | 'flags' | 'child'>,
-): ResolvedLine {
-  const summary = { name: command, flags: Object.keys(flags) };
+export function resolveFlagAliases(argv: readonly string[], call: Call): ResolvedLine {
+  // Some aliases depend on the other words, so the first pass finds out which of them are zkd's.
+  return translateLine(argv, call, translateLine(argv, call));
+}
+
+function translateLine(argv: readonly string[], { command, flags, child }: Call, draft?: ResolvedLine): ResolvedLine {
+  const summary = { name: command, flags: Object.keys(flags), ...draft };
   const known: KnownFlags = {
     own: new Map([['--json', false], ...Object.entries(flags).flatMap(listSpellings)]),
-    aliases: FLAG_ALIASES.filter(({ appliesTo }) => appliesTo({ ...summary, argv, child })),
+    aliases: FLAG_ALIASES.filter(({ appliesTo }) => appliesTo(summary)),
   };
-  const mayHaveCommand = acceptsBareCommand(summary);
   const resolved: string[] = [];
-  const untranslated: string[] = [];
-  let followsFlag = false;
+  const operands: string[] = [];
+  let previous: Translation | undefined;
+  let acceptsCommand = acceptsBareCommand(summary);
   for (let index = 0; index < argv.length; index += 1) {
     const word = argv[index] ?? '';
-    const isStray = rejectsStrayValues(summary) && followsFlag;
-    const followsArgument = mayHaveCommand && untranslated.length > 0 && !untranslated.some(looksLikeFlag);
-    // `--no-wait true -- make` must not run `true`.
-    const mayBeProgram = !looksLikeFlag(word) && !isStray && !(child && looksLikeValue(word));
-    if (followsArgument && untranslated.length === 1 && mayBeProgram)
-      return { argv: resolved, child: [...argv.slice(index), ...(child ? ['--', ...child] : [])] };
     const translation = translateWord(word, argv[index + 1], known);
-    // The parser will reject the ambiguous command. The `-m` of `python -m` must not be reported as a memory limit.
-    const isInCommand = followsArgument && untranslated.length > 1;
-    const isDropped = isInCommand && translation !== undefined && isValueAlias(word, known);
-    if (!isDropped) resolved.push(...(translation?.words ?? [translateArgument(word, summary)]));
-    if (!translation) untranslated.push(word);
-    followsFlag = translation !== undefined;
+    const mayBeValue = child !== undefined && looksLikeValue(word);
+    const isSuspect = previous !== undefined && (mayBeValue || rejectsStrayValues(summary));
+    // Beside `--`, `--wait 5 seconds`, `--no-wait true` and `--tag blue green IMAGE` must not start a command.
+    const followsValue = child !== undefined && previous !== undefined && endsWithValue(previous, known);
+    const isStray = operands.length === 0 ? followsValue && isSuspect : followsValue || isSuspect || mayBeValue;
+    if (!translation && (isStray || looksLikeFlag(word))) acceptsCommand = false;
+    if (acceptsCommand && operands.length === 1 && !translation)
+      return { argv: resolved, operands, child: [...argv.slice(index), ...(child ? ['--', ...child] : [])] };
+    resolved.push(...(translation?.words ?? [translateArgument(word, summary)]));
+    if (!translation) operands.push(word);
+    previous = translation;
     if (translation?.includesNext) index += 1;
   }
-  return { argv: resolved, child };
+  return { argv: resolved, operands, child };
 }
+
+const endsWithValue = ({ words }: Translation, { own }: KnownFlags): boolean =>
+  words.slice(-1).some((word) => !own.has(word));
 
 function listSpellings([name, { type, char, aliases = [], allowNo }]: [string, FlagDefinition]): [string, boolean][] {
   const names = [name, ...aliases, ...(allowNo ? [`no-${name}`] : [])];
@@ -81,9 +90,6 @@ function listSpellings([name, { type, char, aliases = [], allowNo }]: [string, F
   const spellings = [...names.map((long) => `--${long}`), ...letters.map((letter) => `-${letter}`)];
   return spellings.map((spelling) => [spelling, type === 'option']);
 }
-
-const isValueAlias = (word: string, { aliases }: KnownFlags): boolean =>
-  aliases.some(({ flags, convert, replacement }) => flags.includes(word) && convert && replacement[0] !== '--json');
 
 /** Returns undefined for an argument, and for a word with an unknown flag. */
 function translateWord(word: string, next: string | undefined, known: KnownFlags): Translation | undefined {

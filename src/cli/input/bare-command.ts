@@ -1,7 +1,7 @@
 /** Finds a user's command without `--` before oclif looks for `--help`, which may belong to that command. */
 import { findCommandFacts } from '../command-table/find.js';
 import { resolveFlagAliases } from '../hints/flag-aliases.js';
-import { acceptsBareCommand } from '../hints/table/arguments.js';
+import { acceptsBareCommand } from '../hints/table/scope.js';
 import type { FlagDefinitions } from './invocation.js';
 
 /** Returns the line with `--` before the user's command. `loadFlags` returns the flags of the command with a name. */
@@ -14,7 +14,12 @@ export function separateUsersCommand(
   if (!acceptsBareCommand({ name: command, flags: [] })) return line;
   const end = line.includes('--') ? line.indexOf('--') : line.length;
   const call = { command, flags: loadFlags(nameWords), child: end < line.length ? line.slice(end + 1) : undefined };
-  const { child } = resolveFlagAliases(line.slice(nameWords.length, end), call);
-  if (child === undefined || child === call.child) return line;
-  return line.toSpliced(line.length - child.length, 0, '--');
+  const { child, operands } = resolveFlagAliases(line.slice(nameWords.length, end), call);
+  if (child !== undefined && child !== call.child) return line.toSpliced(line.length - child.length, 0, '--');
+  // After a second argument, the line is wrong, and `--help` may be meant for that program. It must not hide the error.
+  const beforeHelp = operands.slice(0, Math.max(0, operands.findIndex(isHelpFlag)));
+  const hasProgram = beforeHelp.filter((word) => !word.startsWith('-')).length > 1;
+  return hasProgram ? line.filter((word, index) => index >= end || !isHelpFlag(word)) : line;
 }
+
+const isHelpFlag = (word: string): boolean => ['--help', '--help-all', '-h'].includes(word);

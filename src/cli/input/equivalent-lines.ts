@@ -1,14 +1,16 @@
 /** Rewrites the command lines that are another way to write a different command. Pure. */
 
 type Line = readonly string[];
+/** Gets the words after the command's name, and returns the new line if it applies. */
+type Rewrite = (words: Line) => Line | undefined;
 
 const RECURSIVE_FLAGS = ['--recursive', '-R', '-r', '--recurse', '-recurse'];
 const SWITCHES = ['--dry-run', '--json', '--quiet', '-q', '--yes', '-y'];
 const SERVICE_AND_COUNT = /^([^-=][^=]*)=(\d+)$/;
 
-/** Each function gets the words after the command's name, and returns the new line if it applies. */
-const REWRITES: ReadonlyMap<string, (words: Line) => Line | undefined> = new Map([
-  ['znode get', toListing],
+const REWRITES: ReadonlyMap<string, Rewrite> = new Map([
+  ['znode get', ifRecursive('znode', 'ls', '--recursive', '--data')],
+  ['config get', ifRecursive('config', 'export')],
   ['containers scale', toRollout],
 ]);
 
@@ -18,13 +20,15 @@ export function rewriteLine(line: Line): Line {
   return rewrite?.(line.slice(2)) ?? line;
 }
 
-function toListing(words: Line): Line | undefined {
-  if (!words.some((word) => RECURSIVE_FLAGS.includes(word))) return undefined;
-  return ['znode', 'ls', '--recursive', '--data', ...words.filter((word) => !RECURSIVE_FLAGS.includes(word))];
+function ifRecursive(...command: Line): Rewrite {
+  return (words) => {
+    const others = words.filter((word) => !RECURSIVE_FLAGS.includes(word));
+    return others.length < words.length ? [...command, ...others] : undefined;
+  };
 }
 
 /** The word after such a flag may be its value, as in `--env WORKERS=3`. */
-const mayTakeValue = (word = ''): boolean => word.startsWith('-') && !word.includes('=') && !SWITCHES.includes(word);
+const mayTakeValue = (word = ''): boolean => /^(?!--no-)-[^=]*$/.test(word) && !SWITCHES.includes(word);
 
 /** A rollout changes only one service. */
 function toRollout(words: Line): Line | undefined {

@@ -8,18 +8,20 @@ import { isRedirectedForCommand, openRedirectedFile } from './redirected-input.j
 
 /**
  * Returns a terminal as it is, a redirected file from its start, and otherwise an empty stream. Rejects with `usage`
- * if a pipe has data for this command.
+ * if a pipe has data for this command. With `-T` or `-t`, which forward a pipe in Compose, it is enough that data may
+ * still come.
  */
-export async function selectExecInput(stdin: InputStream, output: Output): Promise<InputStream> {
+export async function selectExecInput(stdin: InputStream, output: Output, hasTtyFlag: boolean): Promise<InputStream> {
   if (stdin.isTTY === true) return stdin;
   const input = await findOwnInput(stdin);
   if (input === 'file') return asInput(openRedirectedFile(stdin));
-  if (input === 'pipe') {
-    throw new ZkdError('usage', 'Data is waiting on stdin, but zkd forwards a pipe only with -i', {
+  if (input === 'pipe' || (input === 'open-pipe' && hasTtyFlag)) {
+    const finding = input === 'pipe' ? 'Data is waiting on stdin' : 'Data may still arrive on stdin';
+    throw new ZkdError('usage', `${finding}, but zkd forwards a pipe only with -i`, {
       suggestions: ['To forward that data, put -i before the service', 'If it is not for the command, add </dev/null'],
     });
   }
-  if (input === 'unknown' && isRedirectedForCommand(stdin))
+  if (input !== 'none' && isRedirectedForCommand(stdin))
     output.mentionUnreadInput('To forward it to the command, put -i before the service');
   return asInput(Readable.from([]));
 }

@@ -14,5 +14,5 @@ export async function rejectJobInput(stdin: InputStream, warn: (text: string) =>
       suggestions: [USE_VOLUME, 'If the data is not for the job, add </dev/null'],
     });
   }
-  if (input === 'unknown' && isRedirectedForCommand(stdin)) warn(`A job gets no stdin. ${USE_VOLUME}`);
+  if (input !== 'none' && isRedirectedForCommand(stdin)) warn(`A job gets no stdin. ${USE_VOLUME}`);
 }

@@ -3,13 +3,18 @@ import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { parseKey } from '../../services/configuration/index.js';
 
-/** Values such as `-Dmode=fast`, `/search/q=a` and `https://host/?a=b` do not start with a key. */
-const ASSIGNMENT = /^([\p{L}\p{N}_][\p{L}\p{N}_[\]-]*(?:[./][\p{L}\p{N}_[\]-]+)*)=(.*)$/su;
+/** Text before the first `=` that is clearly part of a value: an option, a URL, JSON, XML or a line of a file. */
+const START_OF_VALUE = /^[-<]|:\/\/|[/:].*\?|^[{[]\s*["{[]|\n/;
 
 const SET_FORMS = [cmd`zkd config set APP KEY=VALUE`, cmd`zkd config set APP/KEY VALUE`];
 
 /** `key` is in its standard form, in which a slash follows the application. */
 const isApplication = (key: string): boolean => !key.includes('/');
+
+function looksLikeAssignment(word: string): boolean {
+  const [name = ''] = word.split('=', 1);
+  return name !== word && !START_OF_VALUE.test(name);
+}
 
 /** Returns the key that `KEY`, or else `APP KEY`, names. */
 export function joinKey(first: string, second: string | undefined): string {
@@ -21,31 +26,57 @@ export function joinKey(first: string, second: string | undefined): string {
 }
 
 /**
- * Returns the values of `APP KEY=VALUE...` by their full keys, or undefined for `KEY [VALUE]`. The last value of a
- * repeated key wins. Throws `usage` for other operands.
+ * Returns the values of `APP KEY=VALUE...` or `APP/KEY=VALUE` by their full keys, or undefined for `KEY [VALUE]`. The
+ * last value of a repeated key wins. Throws `usage` for other operands.
  */
-export function readAssignments(first: string, words: readonly string[]): ReadonlyMap<string, string> | undefined {
+export function readAssignments(
+  first: string,
+  words: readonly string[],
+  hasFile: boolean,
+): ReadonlyMap<string, string> | undefined {
   const [word, another] = words;
-  if (word === undefined) return undefined;
-  if (another === undefined && (!isApplication(first) || isValue(word))) return undefined;
-  if (!isApplication(first) || !words.every((other) => ASSIGNMENT.test(other))) {
+  if (word === undefined) return !hasFile && looksLikeAssignment(first) ? new Map([parseAssignment(first)]) : undefined;
+  if (first.includes('=') && words.some(looksLikeAssignment))
+    throw new ZkdError('usage', 'Several assignments need the application as the first argument', {
+      suggestions: [cmd`zkd config set APP KEY=VALUE KEY=VALUE`],
+    });
+  const app = parseKey(first);
+  if (another === undefined && (!isApplication(app) || isValue(word))) return undefined;
+  if (!isApplication(app) || !words.every(looksLikeAssignment)) {
     throw new ZkdError('usage', 'There are too many arguments', {
       suggestions: ['Put flags before "--", and quote a value that has spaces', ...SET_FORMS],
     });
   }
-  if (first.includes('='))
-    throw new ZkdError('usage', 'The application is missing before KEY=VALUE', { suggestions: SET_FORMS });
-  return new Map(words.map((assignment) => parseAssignment(first, assignment)));
+  return new Map(words.map((assignment) => parseAssignment(`${app}/${assignment}`)));
 }
 
-function parseAssignment(app: string, assignment: string): [key: string, value: string] {
-  const [, name = '', value = ''] = ASSIGNMENT.exec(assignment) ?? [];
-  return [joinKey(app, name), value];
+/** Parses `APP/KEY=VALUE`. An error does not show the key, because it may be the start of a value. */
+function parseAssignment(assignment: string): [key: string, value: string] {
+  const [name = ''] = assignment.split('=', 1);
+  const suggestions = [...SET_FORMS, 'To store text with "=" as the value of APP itself, use --file'];
+  const invalid = (reason: string): ZkdError =>
+    new ZkdError('usage', `The key in KEY=VALUE ${reason}`, { suggestions });
+  if (name !== name.trimEnd()) throw invalid('ends with a space');
+  if (!isValidKey(name)) throw invalid('has an empty part, or characters that ZooKeeper does not allow');
+  const key = parseKey(name);
+  if (isApplication(key))
+    throw new ZkdError('usage', 'The application is missing before KEY=VALUE', { suggestions: SET_FORMS });
+  return [key, assignment.slice(name.length + 1)];
+}
+
+function isValidKey(name: string): boolean {
+  try {
+    parseKey(name);
+    return true;
+  } catch (error) {
+    if (error instanceof ZkdError) return false;
+    throw error;
+  }
 }
 
 /** Returns whether the only word after an application is a value. The padding of Base64 is no assignment. */
 function isValue(word: string): boolean {
-  if (!ASSIGNMENT.test(word)) return true;
+  if (!looksLikeAssignment(word)) return true;
   if (Buffer.from(word, 'base64').toString('base64') !== word) return false;
   if (word.endsWith('==')) return true;
   const hasBothCases = /[a-z]/.test(word) && /[A-Z]/.test(word);

@@ -12,10 +12,11 @@ import { isRedirected } from './redirected-input.js';
 /**
  * - `file`: a regular file that is not empty, and of which nothing has been read.
  * - `pipe`: a pipe that was made for this command alone, and that has data. Its first byte is consumed.
- * - `unknown`: a pipe or a file that may have data for this command. Nothing is consumed.
+ * - `open-pipe`: a pipe that was made for this command alone, and that has no data yet.
+ * - `unknown`: another pipe or a file that may have data for this command. Nothing is consumed.
  * - `none`: anything else.
  */
-export type OwnInput = 'file' | 'pipe' | 'unknown' | 'none';
+export type OwnInput = 'file' | 'pipe' | 'open-pipe' | 'unknown' | 'none';
 
 /** The previous command of a pipeline starts together with zkd, and may need a moment for its first byte. */
 const WRITER_TIMEOUT_MS = 2000;
@@ -80,7 +81,7 @@ async function examineOwnPipe(fd: number): Promise<OwnInput> {
     const deadlineMs = performance.now() + WRITER_TIMEOUT_MS;
     for (;;) {
       const input = probePipe(pipeFd);
-      if (input !== 'unknown' || performance.now() >= deadlineMs) return input;
+      if (input !== 'open-pipe' || performance.now() >= deadlineMs) return input;
       await sleep(POLL_INTERVAL_MS);
     }
   } finally {
@@ -92,7 +93,7 @@ function probePipe(fd: number): OwnInput {
   try {
     return readSync(fd, Buffer.alloc(1)) > 0 ? 'pipe' : 'none';
   } catch (error) {
-    if (hasSystemCode(error, 'EAGAIN')) return 'unknown';
+    if (hasSystemCode(error, 'EAGAIN')) return 'open-pipe';
     throw error;
   }
 }

@@ -97,7 +97,9 @@ export class Output {
   get isNameList(): boolean {
     const { invocation } = this.#options;
     const isList = invocation.accepts('no-headers');
-    return isList && invocation.isShort('quiet') && !invocation.isExplicit('output') && !this.isJson;
+    const isLong = invocation.variables.some(({ flag, value }) => flag === 'long' && parseBoolean(value) === true);
+    const hasFormat = invocation.isSet('output') || isLong || this.isJson;
+    return isList && invocation.isShort('quiet') && !hasFormat;
   }
 
   /** Aborts when a write finds that the reader has closed stdout. */
@@ -169,10 +171,6 @@ export class Output {
     this.#progress?.close();
     if (format === 'json') {
       await this.#write(`${formatJson(document, 2)}\n`);
-      return;
-    }
-    if (this.isNameList && view.quietNames) {
-      await this.writeChunks([view.quietNames(rows)]);
       return;
     }
     const { listParts } = await import('../render/list.js');

@@ -17,8 +17,6 @@ export interface Column<Row> extends Heading {
 export interface ListView<Row> {
   readonly columns: readonly Column<Row>[];
   readonly name: (row: Row) => string;
-  /** The lines for `-q`, if they are not the names of all rows. */
-  readonly quietNames?: (rows: readonly Row[]) => readonly string[];
 }
 
 /** The number of rows after which the event loop gets a turn, for example to handle signals. */

@@ -47,15 +47,8 @@ function colouredNote(registration: Registration, style: Style): string {
 const rowNote = (row: ContainerRow, style: Style): string =>
   row.id === null ? style.warning(`not registered: ${row.cause}`) : colouredNote(row, style);
 
-/** Returns the names of the containers on this engine. Only these have a state, and one may have several records. */
-function listLocalContainers(rows: readonly ContainerRow[]): string[] {
-  const names = rows.flatMap(({ container }) => (container?.state ? [container.name] : []));
-  return [...new Set(names)];
-}
-
 export const registrationList = (style: Style, now: Date): ListView<ContainerRow> => ({
   name: ({ service, id, name }) => (id === null ? name : `${service}/${id}`),
-  quietNames: listLocalContainers,
   columns: [
     { title: 'SERVICE', cell: ({ service }) => service },
     { title: 'ID', cell: ({ id }) => id ?? '-' },

@@ -135,7 +135,7 @@ Prints "words", "znodes", "files" or "folders", then one candidate per line: the
     const context = valueOnLine('context');
     const hasEngineOnLine = dockerHost !== undefined || context !== undefined;
     // Load this only here: most completions need no engine, and each loaded module delays them.
-    const { listClusters, listMemberStates } = await import('../../cluster/index.js');
+    const { listClusters, listMemberStates, parseContainerName } = await import('../../cluster/index.js');
     const choice = engineChoice({ 'docker-host': dockerHost, context }, (flag) => line.flags.has(flag));
     const hasOwnEngine = this.targets.selection.remote?.docker !== undefined;
     const engine = await this.engine(hasEngineOnLine && !hasOwnEngine ? choice : undefined);
@@ -143,11 +143,12 @@ Prints "words", "znodes", "files" or "folders", then one candidate per line: the
       const clusters = await listClusters(engine);
       return clusters.map(({ name, state, size }) => ({ value: name, description: `${state}, size ${size}` }));
     }
-    const selected = line.args[0] ?? valueOnLine('cluster') ?? flags.cluster;
+    const [name, ...namedIds] = line.args;
+    const selected = parseContainerName(name ?? '')?.cluster ?? name ?? valueOnLine('cluster') ?? flags.cluster;
     const names = selected === undefined ? (await listClusters(engine)).map(({ name }) => name) : [selected];
     // With several ensembles and none selected, a member id is ambiguous.
     if (names[0] === undefined || names.length > 1) return [];
-    const usedIds = line.flags.get('member') ?? [];
+    const usedIds = [...namedIds, ...(line.flags.get('member') ?? [])];
     const members = await listMemberStates(engine, names[0]);
     return members
       .map(({ id, role, state }) => ({ value: String(id), description: `${role}, ${state}` }))

@@ -3,12 +3,12 @@ import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
-import { keyArgument, valueArgument } from '../../cli/flags/config/keys.js';
+import { unparsedKeyArgument, valueArgument } from '../../cli/flags/config/keys.js';
 import { dataFlag, readData, versionFlag } from '../../cli/flags/znode/znode.js';
 import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/configuration-command.js';
 import { readAssignments } from '../../cli/input/key-operands.js';
 import { renderChangedKey } from '../../cli/render/configuration.js';
-import { findSecrets } from '../../services/configuration/index.js';
+import { findSecrets, parseKey } from '../../services/configuration/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
@@ -38,7 +38,7 @@ Pass a secret on stdin or with --file, because other users can see the arguments
       command: '<%= config.bin %> config set shop/logo --file logo.png',
     },
   ];
-  static override args = { ...keyArgument, ...valueArgument };
+  static override args = { ...unparsedKeyArgument, ...valueArgument };
   static override flags = {
     ...dataFlag('ZKD_CONFIG_FILE'),
     trim: boolean({ summary: 'Remove the trailing newline from stdin or the file.' }),
@@ -51,10 +51,10 @@ Pass a secret on stdin or with --file, because other users can see the arguments
     const { args, flags } = await this.parse(ConfigSet);
     const { root, version } = flags;
     const words = repeatedValues(args.value);
-    const assignments = readAssignments(args.key, words);
+    const assignments = readAssignments(args.key, words, flags.file !== undefined);
     if (assignments) this.#checkAssignmentFlags(assignments.size);
     const values: ReadonlyMap<string, string | Buffer> =
-      assignments ?? new Map([[args.key, await this.#readValue(args.key, words[0], flags)]]);
+      assignments ?? (await this.#readSingleKey(parseKey(args.key), words[0], flags));
     const changes = Array.from(values, ([key, value]) => ({ key, value: Buffer.from(value), expected: version }));
     const keys = [...values.keys()];
     return this.sessions.run(async (session) => {
@@ -74,6 +74,10 @@ Pass a secret on stdin or with --file, because other users can see the arguments
     if (this.invocation.isExplicit('file')) throw new ZkdError('usage', '--file cannot be used with KEY=VALUE');
     if (keyCount > 1 && this.invocation.isExplicit('version'))
       throw new ZkdError('usage', '--version cannot be used with several keys: each key has its own version');
+  }
+
+  async #readSingleKey(key: string, argument: string | undefined, flags: ValueFlags): Promise<Map<string, Buffer>> {
+    return new Map([[key, await this.#readValue(key, argument, flags)]]);
   }
 
   /** Returns the value of a single key, from its argument, stdin or a file. */

@@ -60,7 +60,13 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     const { args, flags } = await this.parse(ContainersLs);
     const { tag: tags = [] } = flags;
     const query = { root: flags.root, service: args.service };
-    const listing = await this.sessions.run((session) => this.#list(session, query, flags.all));
+    const { listing, operands } = await this.sessions.run(async (session) => {
+      const found = await this.#list(session, query, flags.all);
+      if (!this.output.isNameList) return { listing: found };
+      const { listContainerOperands } = await import('../../cli/shared/container-operands.js');
+      const context = { session, root: flags.root, engine: await this.engine(), findOwnName: this.findOwnName };
+      return { listing: found, operands: await listContainerOperands(withTags(found.rows, tags), context) };
+    });
     const containers = withTags(listing.registrations, tags);
     const { unregistered } = listing;
     const result = { containers, ...(unregistered.length > 0 && { unregistered }) };
@@ -69,7 +75,8 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     if (this.output.isJson) return result;
     const { registrationList } = await import('../../cli/render/registration.js');
     const view = registrationList(this.output.style.stdout, new Date());
-    await this.output.printList(rows, result, view, flags.output);
+    if (operands) await this.output.writeChunks([operands]);
+    else await this.output.printList(rows, result, view, flags.output);
     this.output.explainIfEmpty(rows, describeEmptyRegistry(listing, query, tags));
     if (listing.agent === 'absent' && rows.length > 0 && unregistered.length > 0)
       this.output.suggestNext(startAgentCommand(listing.filter));

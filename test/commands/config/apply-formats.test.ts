@@ -166,3 +166,9 @@ it('--prune removes nothing if all documents are skipped', async () => {
   await apply('application.yml', "spring.profiles: '!dev'\nport: 8080\n", '--skip-conditional', '--prune');
   expect(await storedKeys()).toEqual({ 'shop/port': '80', 'other/port': '81' });
 });
+
+it('several documents without --app are rejected with the flags for a file of Spring', async () => {
+  const { exitCode, stderr } = await world.run('apply', ['-'], { input: 'a: {b: 1}\n---\na: {b: 2}\n' });
+  expect(exitCode).toBe(2);
+  expect(stderr).toMatch(/--app NAME.*--skip-conditional/s);
+});

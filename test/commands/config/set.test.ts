@@ -29,6 +29,20 @@ describe('config set APP KEY=VALUE', () => {
     expect(stdout).toMatch(/LOG_LEVEL: created.*db.url: changed.*color: already has this value/s);
   });
 
+  it.each(['Logging:Level', 'level-*', 'log level', 'db@url'])('takes %j for a key', async (key) => {
+    expect(await world.run('set', ['blog', `${key}=debug`])).toMatchObject({ exitCode: 0 });
+    expect([textOf(`/config/blog/${key}`), textOf('/config/blog')]).toEqual(['debug', '']);
+  });
+
+  it('rejects a space before the equals sign, which would become part of the key', async () => {
+    expect(await world.run('set', ['shop', 'color = red'])).toMatchObject({ exitCode: 2 });
+  });
+
+  it.each(['shop/db.url', 'shop.db.url'])('also takes one assignment to the whole key %s', async (key) => {
+    expect(await world.run('set', [`${key}=http://db.example/?a=b`])).toMatchObject({ exitCode: 0 });
+    expect(textOf('/config/shop/db/url')).toBe('http://db.example/?a=b');
+  });
+
   it('writes no key if one is a secret, which must not be an argument', async () => {
     const { exitCode, stderr } = await world.run('set', ['shop', 'color=red', 'secret.token=exposed1'], ALICE);
     expect([exitCode, textOf('/config/shop/color')]).toEqual([12, 'blue']);
@@ -48,6 +62,13 @@ describe('config set APP KEY=VALUE', () => {
     'shop color=red size=hidden --version 0',
     'shop color=hidden --file -',
     'shop YWJjZGU=',
+    'shop =hidden',
+    'shop a..hidden=1',
+    'shop .a=hidden',
+    'shop /LOG=hidden',
+    'shop/color=red shop/size=hidden',
+    'shop/url=http://hidden size=1',
+    'color=hidden',
   ])('rejects "%s" without a change, and without showing a value', async (line) => {
     const { exitCode, stderr } = await world.run('set', line.split(' '), ALICE);
     expect([exitCode, textOf('/config/shop/color')]).toEqual([2, 'blue']);
@@ -58,7 +79,11 @@ describe('config set APP KEY=VALUE', () => {
     ['blog/options', 'mode=fast'],
     ['blog.options', 'mode=fast'],
     ['blog', 'http://db/?mode=fast'],
-    ['blog', '/search/q=a'],
+    ['blog', '/search?q=a'],
+    ['blog', '{"filter": "a=b"}'],
+    ['blog', '<pool size="3"/>'],
+    ['blog', '[pool]\nsize=3'],
+    ['blog/a=b', 'fast'],
     ['blog', '-Dmode=fast'],
     ['blog', 'YQ=='],
   ])('does not apply to %s %s', async (key, value) => {

@@ -120,6 +120,27 @@ describe('containers ls -q', () => {
     expect(await zkd('ls -q')).toMatchObject({ exitCode: 0, stdout: 'web-1\n' });
   });
 
+  it.each(['stop', 'rm -f'])('prints an id for "%s" if the name also means other containers', async (command) => {
+    await zkd('run --service front --name api --port 80 web:1');
+    const id = world.engine.container('api').id.slice(0, 12);
+    expect((await zkd('ls front -aq')).stdout).toBe(`${id}\n`);
+    expect(await zkd(`${command} ${id}`)).toMatchObject({ exitCode: 0 });
+    const running = (await world.engine.listContainers({})).filter(({ state }) => state === 'running');
+    expect(running.map(({ name }) => name).filter((name) => name.startsWith('api'))).toEqual(['api-1']);
+  });
+
+  it('prints the name of a container until its service of that name has another', async () => {
+    await zkd('run --service db --name db --port 80 web:1');
+    expect((await zkd('ls db -aq')).stdout).toBe('db\n');
+    await zkd('run --service db --name db-canary --port 80 web:1');
+    expect((await zkd('ls db -aq')).stdout).toBe(`${world.engine.container('db').id.slice(0, 12)}\ndb-canary\n`);
+  });
+
+  it('prints an id if only a record shows that the name is a service', async () => {
+    world.znodes.put('/docker/web-1/vm', { data: '{"host":"10.9.9.9","port":80}' });
+    expect((await zkd('ls web -q')).stdout).toBe(`${world.engine.container('web-1').id.slice(0, 12)}\n`);
+  });
+
   it('fails without the engine, instead of printing an empty list', async () => {
     const noEngine = new ZkdError('engine-unavailable', 'No engine');
     const result = await runCommand('containers:ls', ['-q', '--connect', '127.0.0.1:2181'], noEngine);
@@ -132,7 +153,7 @@ describe('containers ls -q', () => {
 });
 
 describe('containers ls --service', () => {
-  it.each(['--service api', '--service=api'])('means the argument: %s', async (flag) => {
+  it.each(['--service api', '--service=api', '--filter service=api'])('means the argument: %s', async (flag) => {
     expect(await listNames(`--all ${flag}`)).toEqual(['api-1', 'api-2']);
   });
 

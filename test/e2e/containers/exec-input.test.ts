@@ -16,6 +16,9 @@ const SCRIPTS: readonly (readonly [script: string, stdout: RegExp])[] = [
   ['run -T $C cat <$F', /^a\nb$/],
   ['echo x | run -i $C cat', /^x$/],
   ['echo x | run $C echo ran || echo $?', /^2$/],
+  ['sleep 8 | run -T $C echo ran 2>&1 || echo $?', /put -i before.*\n2$/s],
+  ['true | run -T $C echo ran', /^ran$/],
+  ['{ run -T $C echo ran; kill $!; } < <(exec sleep 600)', /^ran$/],
   ['while read -r n; do echo $n; run $C cat; done <$F', /^a\nb$/],
   ['cat $F | while read -r n; do echo $n; run -t $C true; done', /^a\nb$/],
 ];

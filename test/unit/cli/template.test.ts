@@ -99,6 +99,7 @@ describe('a template', () => {
     ['containers ls', '{{.Port.Number}}', '{{.port}}'],
     ['containers ls', '{{.Contianer}}', '{{.container}}'],
     ['cluster ls', '{{.ConnectString}}', '{{.connect}}'],
+    ['cluster ps', '{{.Names}}', '{{.container}}'],
     ['cluster ps', '{{.State.Status}}', '{{.state}}'],
     ['znode stat', '{{.Version}}', '{{.stat.version}}'],
   ])('of %s with %s gets the suggestion %s', (command, text, guess) => {

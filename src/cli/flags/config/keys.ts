@@ -5,7 +5,13 @@ import { FILE_FORMATS, parseKey } from '../../../services/configuration/index.js
 
 const key = customArg({ ignoreStdin: true, parse: async (input) => parseKey(input) });
 
-export const keyArgument = { key: key({ description: 'Name of the key, such as shop/db.url.', required: true }) };
+const KEY_DESCRIPTION = 'Name of the key, such as shop/db.url.';
+
+export const keyArgument = { key: key({ description: KEY_DESCRIPTION, required: true }) };
+/** In `config set`, the word may also have a value, as in `shop/color=red`. */
+export const unparsedKeyArgument = {
+  key: stringArg({ description: KEY_DESCRIPTION, required: true, ignoreStdin: true }),
+};
 export const valueArgument = {
   value: stringArg({
     description: 'Value as text, or - for stdin. Put "--" before other text that starts with a dash.',

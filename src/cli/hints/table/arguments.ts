@@ -1,6 +1,6 @@
 /** The arguments that users know from other tools. Hints contain placeholders instead of the user's values. */
 import { DOWNLOAD_FOLDER, SHELL, UPLOAD_FOLDER } from './commands.js';
-import { createsEnsemble, hasFlag, isCommand, type CommandSummary, type Scope } from './scope.js';
+import { acceptsBareCommand, createsEnsemble, hasFlag, isCommand, type CommandSummary, type Scope } from './scope.js';
 
 export interface ArgumentHint {
   readonly pattern: RegExp;
@@ -10,11 +10,6 @@ export interface ArgumentHint {
 
 const isZnodeCommand: Scope = ({ name, flags }) => name.startsWith('znode ') && flags.includes('connect');
 
-/**
- * Like flock, etcdctl and docker, these commands also accept the user's command directly after their argument, without
- * `--`. `cluster exec` does not, because its argument is optional.
- */
-export const acceptsBareCommand = isCommand('lock run', 'leader run', 'containers run', 'containers exec');
 /** A word after a flag may be meant as its second value, and would stay in the container as a mistaken command. */
 export const rejectsStrayValues = isCommand('containers run');
 const isCommandMissing: Scope = (command) => acceptsBareCommand(command) && !command.child;
@@ -38,11 +33,6 @@ export function translateArgument(word: string, command: CommandSummary): string
 
 /** The hints for a second path, in commands that take one. */
 export const EXTRA_PATH_HINTS: readonly ArgumentHint[] = [
-  {
-    pattern: /^\//,
-    appliesTo: isCommand('znode get'),
-    suggestion: 'To read all children of a znode: zkd znode ls PATH --data',
-  },
   {
     pattern: /^\//,
     appliesTo: isCommand('znode rm'),
@@ -89,10 +79,5 @@ export const ARGUMENT_HINTS: readonly ArgumentHint[] = [
     pattern: /^\//,
     appliesTo: (command) => isCommandMissing(command) && command.name.startsWith('containers '),
     suggestion: SEPARATE_COMMAND,
-  },
-  {
-    pattern: /^zkd-.+-\d+$/,
-    appliesTo: hasFlag('cluster'),
-    suggestion: "Pass the name of the ensemble, not that of a member's container: zkd cluster ls",
   },
 ];

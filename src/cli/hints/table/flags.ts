@@ -100,7 +100,8 @@ const runsInForeground: Scope = ({ name, argv = [], child }) =>
   name === 'containers run' ? argv.includes('--rm') : name === 'cluster run' && child !== undefined;
 const startsContainers = isCommand('cluster up', 'cluster run', 'containers run', 'lb up');
 /** The file becomes the second argument. */
-const isExportAfterPath: Scope = ({ name, argv }) => name === 'znode export' && argv?.[0]?.startsWith('/') === true;
+const isExportAfterPath: Scope = ({ name, operands }) =>
+  name === 'znode export' && operands?.[0]?.startsWith('/') === true;
 /** In the other commands, `--host` could mean the engine or the address of an instance. */
 const isAboutServers: Scope = ({ name, flags }) => flags.includes('connect') && !/^(containers|lb) /.test(name);
 
@@ -126,6 +127,7 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
   alias('-e --env', takesEnsembleSettings, '', translateImageVariable),
   alias('--expose', isCommand('containers run'), '--port', wholeNumber),
   alias('--service', isCommand('containers ls'), '', anyValue),
+  alias('-f --filter', isCommand('containers ls'), '', (value) => /^service=([^-].*)/.exec(value)?.slice(1)),
   alias('-t --time', isCommand('containers restart'), '--stop-timeout', durationIn('s')),
   alias('-p --port', isCommand('lb up'), '--publish', anyValue),
   alias('-p', isCommand('ui'), '--port', wholeNumber),
@@ -156,7 +158,6 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
   alias('-w', isCommand('config render', 'config sync', 'lb sync'), '--watch'),
   alias('-recurse --recurse', hasFlag('recursive'), '--recursive'),
   ignored('--prefix', isCommand('config export', 'config ls', 'config watch')),
-  alias('--prefix', isCommand('znode ls', 'znode watch'), '--recursive'),
   ignored('-l --listen', isCommand('leader watch')),
   alias('--ignore-not-found --ignore-missing --if-exists', hasFlag('missing-ok'), '--missing-ok'),
   ignored('--ignore-not-found --ignore-missing --if-exists --missing-ok', isCommand('cluster down')),
@@ -237,7 +238,7 @@ export const FLAG_HINTS: readonly FlagHint[] = [
 
   // flock and etcdctl
   omit('-x -e --exclusive', hasFlag('permits'), 'a lock is exclusive. If it also has readers, use --mode write'),
-  instead('--prefix -recurse --recurse -r --recursive', isCommand('config get'), 'run: zkd config export PREFIX'),
+  instead('--prefix', isCommand('config get'), 'run: zkd config export PREFIX'),
   instead('--prefix', hasFlag('recursive'), 'use --recursive, which takes a whole path, not the start of a name'),
 
   // zkCli.sh

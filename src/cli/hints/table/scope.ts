@@ -7,6 +7,8 @@ export interface CommandSummary {
   readonly flags: readonly string[];
   /** The words before `--`, if the summary is about one call. */
   readonly argv?: readonly string[];
+  /** The arguments and the unknown flags among these words. */
+  readonly operands?: readonly string[];
   /** The user's own command, which follows `--`. */
   readonly child?: readonly string[] | undefined;
 }
@@ -22,6 +24,12 @@ export const hasFlag =
   (flag: string): Scope =>
   ({ flags }) =>
     flags.includes(flag);
+
+/**
+ * Like flock, etcdctl and docker, these commands also accept the user's command directly after their argument, without
+ * `--`. `cluster exec` does not, because its argument is optional.
+ */
+export const acceptsBareCommand = isCommand('lock run', 'leader run', 'containers run', 'containers exec');
 
 export const createsEnsemble = isCommand('cluster up', 'cluster run');
 

@@ -39,7 +39,9 @@ function listPaths(fields: FieldType): Path[] {
 function findNearestNames(name: string, names: readonly string[]): string[] {
   if (names.includes(name)) return [name];
   const overlapping = names.filter((other) => isPartOf(other, name) || isPartOf(name, other));
-  return [...new Set([...findSimilarWords(name, names), ...overlapping])];
+  const nearest = [...new Set([...findSimilarWords(name, names), ...overlapping])];
+  // In `docker ps`, `.Names` is the name of the container.
+  return nearest.length === 0 && name === 'names' ? names.filter((other) => other === 'container') : nearest;
 }
 
 const isPartOf = (part: string, whole: string): boolean => part.length >= MIN_PART_LENGTH && whole.includes(part);

@@ -96,6 +96,11 @@ function createParserOptions(lineCounter: Yaml.LineCounter): Parameters<typeof Y
 
 const NO_MAPPING = 'the file must be a mapping of applications to their keys, such as "myapp: {port: 8080}"';
 
+const USE_APP = [
+  'If these are the documents of a Spring application, pass --app NAME',
+  'If one of them has a condition such as "!dev", also pass --skip-conditional',
+];
+
 interface ParseContext extends FlattenContext {
   readonly text: string;
   /** The ambiguous texts of all documents read so far. */
@@ -113,7 +118,9 @@ function readDocument(document: Yaml.Document.Parsed, context: ParseContext): Fl
   if (syntaxError) {
     problems.length = 0;
     report(...syntaxError);
-    throw invalidFileError(source, problems, text);
+    const error = invalidFileError(source, problems, text);
+    const mayBeSpring = context.app === undefined && document.errors.some(({ code }) => code === 'MULTIPLE_DOCS');
+    throw mayBeSpring ? error.with({ suggestions: USE_APP }) : error;
   }
   for (const { message, pos } of document.errors) report(pos[0], withoutQuotedText(message));
   for (const { pos } of document.warnings) report(pos[0], 'unknown tag: use !!binary or !secret');
