@@ -186,12 +186,40 @@ describe("a member's container in place of the ensemble", () => {
     await world.up();
   });
 
+  it('in --cluster points to the member', async () => {
+    expect(await run('cluster logs --cluster zkd-zk-2', world)).toMatchObject({
+      exitCode: 3,
+      stderr: `Error: Ensemble "zkd-zk-2" does not exist: that is the container of member 2 of ensemble "zk"
+Try:   zkd cluster logs zk --member 2
+`,
+    });
+    expect(await run('cluster logs zk --member 2', world)).toMatchObject({ exitCode: 0 });
+  });
+
+  it('is recognized without its prefix', async () => {
+    const result = await run('cluster stop zk-2', world);
+    expect(result.exitCode).toBe(3);
+    expect(suggestionsOf(result)).toEqual(['zkd cluster stop zk --member 2']);
+  });
+
+  it.each(['cluster status zkd-zk-1', 'znode ls / --cluster zkd-zk-1'])('in "%s" names the ensemble', async (line) => {
+    const result = await run(line, world);
+    expect(result.exitCode).toBe(3);
+    expect(suggestionsOf(result)).toEqual(['Use "zk" as the name of the ensemble']);
+  });
+
   it('in "cluster down" removes nothing, and does not suggest removing the ensemble', async () => {
     const before = await world.inventory();
     const { exitCode, stderr } = await run('cluster down zkd-zk-1 --volumes', world);
     expect(exitCode).toBe(0);
     expect(stderr).toMatch(/member 1 of ensemble "zk"\nnext: zkd cluster stop zk --member 1\n$/);
     expect(await world.inventory()).toEqual(before);
+  });
+
+  it('in "cluster exec" without --member points to the member', async () => {
+    const result = await run('cluster exec zkd-zk-1 -- ls', world);
+    expect(result.exitCode).toBe(3);
+    expect(suggestionsOf(result)).toEqual(['zkd cluster exec zk --member 1 -- COMMAND']);
   });
 
   it('in "cluster up" plans a separate ensemble, with a warning', async () => {
@@ -211,8 +239,8 @@ describe("a member's container in place of the ensemble", () => {
     expect(suggestionsOf(result)).toEqual([`Use ${flag} 2 with ensemble "zk"`]);
   });
 
-  it('in a command for whole ensembles points to their list', async () => {
-    expect(suggestionsOf(await run('cluster ps zkd-zk-1', world))).toContain('zkd cluster ls');
+  it('is not assumed if there is no such container', async () => {
+    expect(suggestionsOf(await run('cluster ps zkd-zk-7', world))).toContain('zkd cluster ls');
   });
 });
 

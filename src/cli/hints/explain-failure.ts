@@ -30,8 +30,9 @@ async function explainMissingEnsemble(error: Error, call: FailedCall): Promise<E
   if (!(error instanceof ZkdError) || !hasReason(error, 'no-such-ensemble', 'no-ensembles')) return error;
   const engine = await call.peekEngine();
   if (!engine) return error;
+  const { explainContainerName } = await import('./member-container.js');
   const { explainCopiedVolumes } = await import('./copied-volumes.js');
   const { suggestUnmanagedServers } = await import('./unmanaged-servers.js');
-  const explained = await explainCopiedVolumes(error, engine);
+  const explained = await explainCopiedVolumes(await explainContainerName(error, call, engine), engine);
   return suggestUnmanagedServers(explained, call, engine);
 }
