@@ -175,5 +175,11 @@ export {
   readDependentLabels,
   removeLeftBehind,
 } from './actions/lifecycle/run-dependents.js';
-export { APP_LABEL, hasOwnLabel, selectWithOwnLabel, suggestServiceRemovals } from './observe/app-containers.js';
+export {
+  APP_LABEL,
+  BALANCER_LABEL,
+  hasOwnLabel,
+  selectWithOwnLabel,
+  suggestServiceRemovals,
+} from './observe/app-containers.js';
 export { createPortCheck } from './placement/port-choice.js';

@@ -1,9 +1,7 @@
 /** Looks for an agent on behalf of a command that also works without ZooKeeper, and so must not wait long for it. */
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import type { CredentialSource } from '../target/credentials.js';
-import { FIRST_SIDE } from '../target/side.js';
-import { asEnsemble, type Target } from '../target/target.js';
+import type { Target } from '../target/target.js';
 import type { Targets } from '../target/targets.js';
 
 const ENSEMBLE_TIMEOUT_MS = 3000;
@@ -24,10 +22,4 @@ export async function withBriefSession<T>(
   } finally {
     await session.close();
   }
-}
-
-/** Returns the target for a command that has no flags for a login. */
-export function ensembleTarget(cluster: string, credentials: CredentialSource = {}): Target {
-  const access = { tls: undefined, route: undefined, execVia: undefined, isProtected: false };
-  return asEnsemble({ ...access, side: FIRST_SIDE, credentials }, cluster);
 }

@@ -1,22 +1,17 @@
 /** Starts an automatic agent if a managed ensemble has none. Otherwise it says that no agent is running. */
-import { APP_LABEL, readInternalAccess, selectWithOwnLabel } from '../../cluster/index.js';
-import { isUp } from '../../engine/index.js';
+import { readInternalAccess } from '../../cluster/index.js';
+import type { ContainerSummary } from '../../engine/index.js';
 import { isInterruption, messageOf } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { advice } from '../../runtime/text/suggestion.js';
 import { AgentStore, identifyEngine, startDetachedAgent } from '../../services/registry/detached/index.js';
-import {
-  DEFAULT_ROOT,
-  findAgent,
-  networkFilter,
-  startAgentCommand,
-  type AgentPresence,
-} from '../../services/registry/index.js';
+import { findAgent, networkFilter, startAgentCommand, type AgentPresence } from '../../services/registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { asEnsemble, connectStringOf } from '../target/target.js';
+import { asEnsemble, connectStringOf, type Target } from '../target/target.js';
 import type { AgentHost, AgentRequest } from './agent-host.js';
 import { buildAgentInput, type AgentSubject } from './agent-input.js';
-import { ensembleTarget, withBriefSession } from './brief-session.js';
+import { withBriefSession } from './brief-session.js';
+import { ensembleTargetWithLogin, withChroot } from './ensemble-target.js';
 import { findLiveAgent } from './live-agent.js';
 
 type Check = AgentRequest & { readonly session: ZooKeeperSession };
@@ -28,31 +23,48 @@ type Check = AgentRequest & { readonly session: ZooKeeperSession };
 export async function ensureAgent(request: AgentRequest, host: AgentHost): Promise<AgentPresence | undefined> {
   const { cluster, session } = request;
   if (cluster === undefined && request.reportsAbsence) return undefined;
-  // Unlike its addresses, the name of an ensemble works from anywhere, and after a change of its ports.
-  const isSelectable = cluster !== undefined && !connectStringOf(request.target)?.chroot;
-  const target = isSelectable ? asEnsemble(request.target, cluster) : request.target;
-  const check = (session: ZooKeeperSession): Promise<AgentPresence> =>
-    checkAgent({ ...request, target, session }, host);
   try {
+    const target = await chooseTarget(request, host);
+    const check = (session: ZooKeeperSession): Promise<AgentPresence> =>
+      checkAgent({ ...request, target, session }, host);
     return await (session ? check(session) : withBriefSession(target, host, check));
   } catch (error) {
-    if (isInterruption(error)) throw error;
-    if (cluster === undefined) logIgnoredError('This machine may not reach the ZooKeeper of the containers', error);
-    else host.output.printWarning(`Cannot check whether an agent is running: ${firstLineOf(error)}`);
+    if (cluster !== undefined || isInterruption(error)) reportFailedCheck(error, host);
+    else logIgnoredError('This machine may not reach the ZooKeeper of the containers', error);
     return undefined;
   }
 }
 
-/** Calls {@link ensureAgent} for each root in which `containers run` has a running container for this ensemble. */
-export async function ensureServiceAgents(cluster: string, host: AgentHost): Promise<void> {
+/**
+ * Calls {@link ensureAgent} for each root and chroot in which the ensemble has a running replica or balancer. `listed`
+ * are the containers from before its start.
+ */
+export async function ensureServiceAgents(
+  cluster: string,
+  listed: readonly ContainerSummary[],
+  host: AgentHost,
+): Promise<void> {
+  const { findServiceRegistries } = await import('./service-registries.js');
   const engine = await host.targets.context.engine();
-  const listed = await engine.listContainers({ [APP_LABEL.run]: true, [APP_LABEL.cluster]: cluster });
-  const replicas = await selectWithOwnLabel(engine, listed.filter(isUp), APP_LABEL.run);
-  const roots = new Set(replicas.map(({ labels }) => labels[APP_LABEL.root] ?? DEFAULT_ROOT));
-  // The command has no flags for a login, so the agent gets the one that it would read itself.
-  const file = host.context.env['ZKD_AUTH_FILE'] || undefined;
-  const target = ensembleTarget(cluster, { file, variable: 'ZKD_AUTH' });
-  for (const root of roots) await ensureAgent({ root, cluster, target }, host);
+  const ensemble = ensembleTargetWithLogin(cluster, host);
+  try {
+    for (const { root, chroot } of await findServiceRegistries(cluster, listed, engine))
+      await ensureAgent({ root, cluster, target: await withChroot(ensemble, chroot, host) }, host);
+  } catch (error) {
+    reportFailedCheck(error, host);
+  }
+}
+
+/** Unlike its addresses, the name of an ensemble works from anywhere, and after a change of its ports. */
+async function chooseTarget({ cluster, target }: AgentRequest, host: AgentHost): Promise<Target> {
+  if (cluster === undefined) return target;
+  return withChroot(asEnsemble(target, cluster), connectStringOf(target)?.chroot ?? null, host);
+}
+
+/** Rethrows an interruption. */
+function reportFailedCheck(error: unknown, { output }: AgentHost): void {
+  if (isInterruption(error)) throw error;
+  output.printWarning(`Cannot check whether an agent is running: ${firstLineOf(error)}`);
 }
 
 async function checkAgent(check: Check, host: AgentHost): Promise<AgentPresence> {

@@ -6,7 +6,8 @@ import { advice, type Advice } from '../../runtime/text/suggestion.js';
 import type { Balancer } from '../../services/balancer/index.js';
 import { findAgent, networkFilter, startAgentCommand } from '../../services/registry/index.js';
 import type { Targets } from '../target/targets.js';
-import { ensembleTarget, withBriefSession } from './brief-session.js';
+import { withBriefSession } from './brief-session.js';
+import { ensembleTarget } from './ensemble-target.js';
 
 interface SearchContext {
   readonly targets: Targets;

@@ -1,7 +1,8 @@
 /** The base class of the `cluster` commands: selects the ensemble and shows progress. */
-import { APP_LABEL, explicitName } from '../../cluster/index.js';
+import { APP_LABEL, BALANCER_LABEL, explicitName } from '../../cluster/index.js';
 import type { UpContext } from '../../cluster/index.js';
 import type { ActionContext } from '../../action-context.js';
+import type { ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { ZkdCommand, type ParsedValues } from './base-command.js';
 import type { Failure } from '../failure.js';
@@ -116,12 +117,16 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     if (this.isDryRun) return work();
     const engine = await this.engine();
     const listing = engine
-      .listContainers({ [APP_LABEL.run]: true, [APP_LABEL.cluster]: name })
+      .listContainers({})
       .catch(ignoreError('The work reports an engine that does not respond', { fallback: [] }));
     const result = await work();
-    if ((await listing).length === 0) return result;
+    const listed = await listing;
+    // This check spares most commands the loading of the code for services.
+    const mayBeService = ({ labels }: ContainerSummary): boolean =>
+      BALANCER_LABEL in labels || (APP_LABEL.run in labels && (labels[APP_LABEL.cluster] ?? name) === name);
+    if (!listed.some(mayBeService)) return result;
     const { ensureServiceAgents } = await import('../agent/index.js');
-    await ensureServiceAgents(name, this.agentHost);
+    await ensureServiceAgents(name, listed, this.agentHost);
     return result;
   }
 

@@ -22,6 +22,9 @@ export const APP_LABEL = {
   replaces: 'zkd.replaces',
 } as const;
 
+/** The label with the settings of a load balancer. */
+export const BALANCER_LABEL = 'zkd.balancer';
+
 /** Returns whether zkd has given the container this label, which is one that marks its creator or its ensemble. */
 export async function hasOwnLabel(engine: Engine, container: ContainerSummary, key: string): Promise<boolean> {
   const { labels, imageId } = container;

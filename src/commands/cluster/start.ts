@@ -10,6 +10,7 @@ import { timeoutFlag, waitFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { noAgentFlag } from '../../cli/flags/services/agent.js';
 import { renderActions } from '../../cli/render/actions.js';
+import { connectStringOf } from '../../cli/target/target.js';
 import { startMembers, type ActionResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { warnOnce } from '../../runtime/step-observer.js';
@@ -68,7 +69,8 @@ export default class ClusterStart extends ClusterCommand<ClusterStartResult> {
       woken: services ? await this.#wakeServices(name, timeoutMs, context) : undefined,
     }));
     if (woken && wait) await this.#awaitServices(name, woken, timeoutMs, context);
-    this.output.print(renderActions(result, 'start', this.output.style.stdout));
+    if (result.changed || !woken?.started.length)
+      this.output.print(renderActions(result, 'start', this.output.style.stdout));
     if (woken) this.#printServices(woken);
     this.output.suggestNext(cmd`zkd cluster status ${name}`);
     if (!woken) return result;
@@ -83,15 +85,20 @@ export default class ClusterStart extends ClusterCommand<ClusterStartResult> {
 
   async #awaitServices(name: string, woken: WokenServices, timeoutMs: number, context: ActionContext): Promise<void> {
     if (woken.replicas.length === 0) return;
-    const { awaitServices } = await import('../../services/deployment/index.js');
-    const connection = await this.targets.connect(await this.targets.first(), { timeoutMs });
-    const session = await connection.open({ signal: context.signal });
-    try {
-      const observer = warnOnce(context.observer);
-      const isDefaultTimeout = !this.invocation.isSet('timeout');
-      await awaitServices(woken, { ...context, observer, session, cluster: name, timeoutMs, isDefaultTimeout });
-    } finally {
-      await session.close();
+    const { awaitReplicas, groupByChroot } = await import('../../services/deployment/index.js');
+    const { ensembleTargetWithLogin, withChroot } = await import('../../cli/agent/index.js');
+    const ensemble = ensembleTargetWithLogin(name, this.agentHost);
+    const isDefaultTimeout = !this.invocation.isSet('timeout');
+    const base = { ...context, observer: warnOnce(context.observer), cluster: name, timeoutMs, isDefaultTimeout };
+    for (const [chroot, replicas] of groupByChroot(woken.replicas)) {
+      const target = await withChroot(ensemble, chroot, this.agentHost);
+      const connection = await this.targets.connect(target, { timeoutMs });
+      const session = await connection.open({ signal: context.signal });
+      try {
+        await awaitReplicas(replicas, { ...base, session, connect: connectStringOf(target) });
+      } finally {
+        await session.close();
+      }
     }
   }
 

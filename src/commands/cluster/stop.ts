@@ -57,7 +57,8 @@ With --member, the command refuses to stop members that the quorum needs, unless
     );
     const changed = result.changed || stopped.length > 0;
     for (const container of stopped) this.output.print(`${container}: stopped`);
-    this.output.print(renderActions(result, 'stop', this.output.style.stdout));
+    if (result.changed || stopped.length === 0)
+      this.output.print(renderActions(result, 'stop', this.output.style.stdout));
     if (changed) this.output.suggestNext(cmd`zkd cluster start ${name} ${services ? ['--services'] : []}`);
     return { ...result, changed, ...(services && { services: { stopped } }) };
   }

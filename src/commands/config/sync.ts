@@ -36,6 +36,7 @@ import type { Engine } from '../../engine/index.js';
 import { hasReason, isInterruption, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { viewEngine } from '../../services/registry/index.js';
+import { findReplicas } from '../../services/registry/replicas/index.js';
 import { declareSelf, readDeclaration } from '../../servers/sessions/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -118,12 +119,21 @@ Containers are updated one at a time, and each must be healthy again before the 
       const deliveries = await findDeliveries((work) => this.#lookUp(flags, work));
       // A container that is named as a target may have no service. The delivery says if it needs an agent.
       const need = { root: flags.registry, reportsAbsence: flags.service === undefined };
-      if (deliveries.some(({ after }) => after.kind === 'restart')) await this.ensureAgent(need);
+      const restarts = deliveries.some(({ after }) => after.kind === 'restart');
+      if (restarts && (await this.#mayHaveTargets(flags))) await this.ensureAgent(need);
       return this.#sync(flags, deliveries).catch((error: unknown) => {
         this.#printSkips();
         throw this.#withSkips(error);
       });
     });
+  }
+
+  /** A single delivery to an unknown service fails, and must not leave an agent behind. */
+  async #mayHaveTargets(flags: SyncFlags): Promise<boolean> {
+    const { service: name, registry: root, watch } = flags;
+    if (name === undefined || watch) return true;
+    const found = await this.#lookUp(flags, (context) => findReplicas(context.session, { root, name }, context));
+    return found.containers.length + found.skipped.length > 0;
   }
 
   #printSkips(): void {

@@ -34,8 +34,8 @@ Containers that have crashed are started first. Those that were stopped or kille
   async run(): Promise<ContainersRestartResult> {
     const { args, flags } = await this.parse(ContainersRestart);
     const context = { ...(await this.deploymentContext()), stopTimeoutMs: flags['stop-timeout'] };
-    await this.ensureAgent({ root: flags.root });
-    const result = await this.execute(await planRestart(args.service, context));
+    const ensureAgent = (): Promise<unknown> => this.ensureAgent({ root: flags.root });
+    const result = await this.execute(await planRestart(args.service, context, ensureAgent));
     this.#printResult(result);
     return { ...result, dryRun: this.isDryRun };
   }

@@ -90,8 +90,8 @@ Settings that you omit keep their values, and a new command follows "--". The on
       idleUndoReason = IDLE_UNDO_REASONS[state];
     };
     const context = await this.deploymentContext();
-    await this.ensureAgent({ root: flags.root, reportsAbsence: !this.isDryRun });
-    const result = await this.execute(await planRollout({ ...request, onLastRollout }, context));
+    const ensureAgent = (): Promise<unknown> => this.ensureAgent({ root: flags.root, reportsAbsence: !this.isDryRun });
+    const result = await this.execute(await planRollout({ ...request, onLastRollout }, context, ensureAgent));
     const settings = isUpdate ? 'the new settings' : 'the current settings';
     const subject = undo ? 'the previous settings' : (image ?? settings);
     const outcome = `${this.isDryRun ? 'would roll out' : 'rolled out'} ${subject}`;

@@ -146,7 +146,6 @@ Run the command again to change a setting; those that you omit keep their values
       pull: flags.pull,
       timeoutMs: flags.timeout,
     };
-    await this.ensureAgent({ root: flags.root, network });
     const plan = await planBalancer(options, {
       engine,
       session,
@@ -154,6 +153,7 @@ Run the command again to change a setting; those that you omit keep their values
       observer: await this.output.observer(),
       onWait: (other) => this.output.printInfo(`Waiting for another zkd lb up: ${other}`),
     });
+    await this.ensureAgent({ root: flags.root, network });
     const outcome = await this.execute(plan);
     if (!('balancer' in outcome)) {
       this.#printPreview(outcome);

@@ -12,6 +12,7 @@ export {
   MAX_SLOTS,
   MODES,
   describeRegistry,
+  identityOf,
   parseCheckHost,
   parseCheckPath,
   parseCheckStatus,

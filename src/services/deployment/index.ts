@@ -10,5 +10,5 @@ export { nameServices, planRemoval } from './remove-services.js';
 export { listCreationTargets } from './creation-targets.js';
 export { planStop, type StopResult } from './stop.js';
 export { planStart, type StartResult } from './start.js';
-export { listEnsembleServices } from './ensemble-services.js';
-export { awaitServices, putServicesToSleep, wakeServices, type WokenServices } from './sleep.js';
+export { findEnsembleServices, listEnsembleServices } from './ensemble-services.js';
+export { awaitReplicas, groupByChroot, putServicesToSleep, wakeServices, type WokenServices } from './sleep.js';

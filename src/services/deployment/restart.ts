@@ -1,6 +1,7 @@
 /** `containers restart`: restarts the containers of a service, one at a time. */
 import type { ContainerDetails } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { Lazy } from '../../runtime/async/lazy.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { formatList } from '../../runtime/text/plural.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
@@ -32,10 +33,19 @@ interface RestartSchedule extends RestartOrder {
   readonly facts: RestartFacts;
 }
 
-/** Plans the restart of a service or of one container. Rejects if there is nothing that zkd would restart. */
-export async function planRestart(name: string, context: RestartContext): Promise<ChangePlan<RestartResult>> {
-  const selection = await selectReplicas(name, context);
+/**
+ * Plans the restart of a service or of one container. Rejects if there is nothing that zkd would restart. It calls
+ * `ensureAgent` as late as it can, so that a rejected restart leaves no agent behind.
+ */
+export async function planRestart(
+  name: string,
+  context: RestartContext,
+  ensureAgent: () => Promise<unknown>,
+): Promise<ChangePlan<RestartResult>> {
+  const agent = new Lazy<unknown>();
+  const selection = await selectReplicas(name, context, () => agent.get(ensureAgent));
   const planned = buildSchedule(selection, context);
+  await agent.get(ensureAgent);
   const needsAgent = await isAgentRunning(context);
   const { service, containers, skipped, drainedIds } = planned;
   const toPreview = (container: ContainerDetails): RestartedContainer => ({

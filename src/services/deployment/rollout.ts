@@ -45,6 +45,7 @@ export interface RolloutResult {
 export async function planRollout(
   named: RolloutRequest,
   context: DeploymentContext,
+  ensureAgent: () => Promise<unknown>,
 ): Promise<ChangePlan<RolloutResult>> {
   const request = await resolveContainerName(named, context);
   const { service, image, pull } = request;
@@ -60,6 +61,8 @@ export async function planRollout(
     suggestions: [cmd`docker image ls`],
   };
   const imagePreview = image === undefined ? undefined : await previewImage(engine, image, imageRequest);
+  // The schedule depends on which replicas the agent registers.
+  await ensureAgent();
   const planned = await scheduleWithoutLease(request, imagePreview?.id, { ...context, isPreview: true });
   const abandoned = await listAbandonedDrains([service], context);
   const report = (schedule: Schedule, released: readonly string[]): RolloutResult => {

@@ -5,7 +5,7 @@ import { compare } from '../../runtime/compare.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { inspectAll } from '../../servers/access/index.js';
 import { labelledService, OWNER_LABEL, readMarks, runUnderLease, viewEngine } from '../registry/index.js';
-import { findReplicas, noReplicasError, type SkippedReplica } from '../registry/replicas/index.js';
+import { findReplicas, noReplicasError, UNKNOWN_OWNER, type SkippedReplica } from '../registry/replicas/index.js';
 import { findInstance, releaseAbandonedDrains } from '../serving/index.js';
 import type { DeploymentContext } from './context.js';
 import { leaseService } from './lease.js';
@@ -24,11 +24,22 @@ export interface Selection {
 
 export const describeSkip = ({ container, cause }: SkippedReplica): string => `Skipped ${container}: ${cause}`;
 
-/** Warns about each skipped instance. Rejects with `not-found` if the name means no instance of this registry. */
-export async function selectReplicas(name: string, context: DeploymentContext): Promise<Selection> {
+/**
+ * Warns about each skipped instance. Rejects with `not-found` if the name means no instance of this registry. It calls
+ * `ensureAgent` if only an agent can tell whether a container is one.
+ */
+export async function selectReplicas(
+  name: string,
+  context: DeploymentContext,
+  ensureAgent?: () => Promise<unknown>,
+): Promise<Selection> {
   const { engine, session, root, observer } = context;
   const [view] = await Promise.all([viewEngine(engine), session.sync('/')]);
   const replicas = await findReplicas(session, { root, name }, { engine, view, identity: context });
+  if (ensureAgent && replicas.skipped.some(({ cause }) => cause === UNKNOWN_OWNER)) {
+    await ensureAgent();
+    return selectReplicas(name, context);
+  }
   const [containers, marks] = await Promise.all([
     inspectAll(engine, replicas.containers),
     readMarks(session, view.engine.id),

@@ -8,16 +8,15 @@ import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice } from '../../runtime/text/suggestion.js';
 import { inspectAll } from '../../servers/access/index.js';
 import { waitForHaproxy } from '../balancer/index.js';
-import { DEFAULT_ROOT, OWNER_LABEL, SERVICE_LABEL, withNeighbours } from '../registry/index.js';
+import { DEFAULT_ROOT, OWNER_LABEL, ownerOf, SERVICE_LABEL, withNeighbours } from '../registry/index.js';
 import { adviseOnRollout, BEING_REPLACED } from '../serving/index.js';
 import { actOnEach } from './act-on-each.js';
 import type { DeploymentContext } from './context.js';
 import { findEnsembleServices } from './ensemble-services.js';
 import { namesOf } from './remove.js';
 import { finalName } from './replace.js';
-import { wasCreatedFor } from './scope.js';
 import { isAsleep, markAsleep } from './sleep-mark.js';
-import { awaitReplica, awaitRunning, needsStart, startContainer } from './start-replica.js';
+import { awaitReplica, needsStart, startContainer } from './start-replica.js';
 
 export interface WokenServices {
   /** The names of the containers that were started. */
@@ -91,14 +90,23 @@ async function selectAwake(all: readonly ContainerDetails[], context: ActionCont
   });
 }
 
-/** Waits until the replicas get requests, each below its own root. Rejects like {@link awaitReplica}. */
-export async function awaitServices({ replicas }: WokenServices, base: Omit<DeploymentContext, 'root'>): Promise<void> {
+/** Groups replicas by the chroot of their connection string, because each chroot needs its own session. */
+export function groupByChroot(replicas: readonly ContainerDetails[]): Map<string | null, ContainerDetails[]> {
+  const groups = new Map<string | null, ContainerDetails[]>();
+  for (const replica of replicas) {
+    const chroot = ownerOf(replica).connect?.chroot ?? null;
+    groups.set(chroot, [...(groups.get(chroot) ?? []), replica]);
+  }
+  return groups;
+}
+
+/** Waits until the replicas of one chroot get requests, each below its own root. Rejects like {@link awaitReplica}. */
+export async function awaitReplicas(
+  replicas: readonly ContainerDetails[],
+  base: Omit<DeploymentContext, 'root'>,
+): Promise<void> {
   const selected = await withNeighbours(base, base.engine, replicas);
-  const awaitOne = async (container: ContainerDetails): Promise<void> => {
-    const context = { ...selected, root: container.labels[OWNER_LABEL.root] ?? DEFAULT_ROOT };
-    // The records of a container with a chroot are in another registry.
-    if (!wasCreatedFor(container, context)) return awaitRunning(container, context);
-    await awaitReplica(container, context);
-  };
+  const awaitOne = (container: ContainerDetails): Promise<void> =>
+    awaitReplica(container, { ...selected, root: container.labels[OWNER_LABEL.root] ?? DEFAULT_ROOT });
   await settleAll(replicas.map(awaitOne));
 }

@@ -58,7 +58,7 @@ export function awaitReplica(before: ContainerDetails, context: DeploymentContex
 }
 
 /** The part of {@link awaitReplica} that needs no registry. */
-export async function awaitRunning(before: ContainerDetails, context: DeploymentContext): Promise<void> {
+async function awaitRunning(before: ContainerDetails, context: DeploymentContext): Promise<void> {
   const isReady = before.state === 'running' && classifyReplica(before).kind === 'ready';
   if (isReady) return;
   // Only a running container shows whether it has a health check.

@@ -129,3 +129,39 @@ it('the automatic agent of a secure ensemble has no password in its arguments or
   await succeed(`cluster down ${name} --force --volumes`);
   expect(await listAgents()).toEqual([]);
 });
+
+it('the automatic agents on a shared network take only the replicas of their registry, also after a sleep', async () => {
+  const network = `${ensembles.name()}-shared`;
+  await docker('network', 'create', network);
+  ensembles.defer(async () => void (await docker('network', 'rm', network)));
+  const { name, succeed, listAgents } = createJob();
+  await up(name, ...SETTINGS, '--network', network);
+  const labels = ['--label', 'zkd.service=web', '--label', 'zkd.port=80'];
+  await docker('run', '--detach', '--name', `${name}-bystander`, '--network', network, ...labels, image);
+  const readAddresses = async (): Promise<Record<string, string>> =>
+    JSON.parse((await succeed('cluster env --format json')).stdout) as Record<string, string>;
+  const { ZKD_CONNECT: connect = '' } = await readAddresses();
+  await succeed('znode create /app');
+  const run = (suffix: string, flags: string): Promise<ZkdResult> =>
+    succeed(`containers run --service web --name ${name}-${suffix} --port 80 --env GRACE_MS=0 ${flags} ${image}`);
+  await run('prod', '--wait');
+  await run('staging', '--root /staging --wait');
+  await run('chroot', `--connect zkd-${name}-1:${connect.split(':')[1]}/app --network ${network}`);
+  async function expectOwnReplicas(): Promise<void> {
+    const registries = { prod: '--root /docker', staging: '--root /staging', chroot: `--connect ${connect}/app` };
+    for (const [suffix, flags] of Object.entries(registries))
+      expect((await succeed(`containers ls ${flags} --format {{.container.name}}`)).stdout.trim()).toBe(
+        `${name}-${suffix}`,
+      );
+  }
+  await expectOwnReplicas();
+  expect((await succeed('containers stop web --dry-run')).stdout).not.toMatch(/bystander|staging|chroot/);
+  await succeed(`cluster stop ${name} --services`);
+  await succeed(`cluster down ${name}`);
+  expect(await listAgents()).toEqual([]);
+  await succeed('cluster up');
+  await succeed(`cluster start ${name} --services`, { ZKD_CLUSTER: `${name}-missing` });
+  await expectOwnReplicas();
+  await docker('rm', '--force', `${name}-bystander`);
+  await succeed(`cluster down ${name} --services --volumes`);
+});

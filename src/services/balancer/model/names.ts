@@ -1,5 +1,6 @@
 /** Defines all names, labels and paths that belong to a balancer. Pure. */
 import { createHash } from 'node:crypto';
+import { BALANCER_LABEL } from '../../../cluster/index.js';
 import { joinPath } from '../../../zookeeper/index.js';
 import { invalidValue } from '../../../errors.js';
 import { fallbackName } from '../../registry/index.js';
@@ -15,7 +16,7 @@ export const LABEL = {
    * The creation settings as JSON. Settings that can change without a new container are stored in HAProxy's
    * configuration.
    */
-  balancer: 'zkd.balancer',
+  balancer: BALANCER_LABEL,
 } as const;
 
 /** `bin/setup` puts this label on the image it builds; the value is HAProxy's version. */

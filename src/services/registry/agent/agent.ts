@@ -112,7 +112,7 @@ class Agent {
   }
 
   get #rules(): AgentRules {
-    return { ...this.#givenRules, ...this.#registry };
+    return { ...this.#givenRules, ...this.#registry, isAutomatic: this.#context.automatic !== undefined };
   }
 
   async run(): Promise<void> {

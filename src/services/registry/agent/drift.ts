@@ -55,7 +55,8 @@ export async function readDrift(
   const containers = observer.list();
   const view = { engine: identity, containers };
   const agentView = await readAgentView(session, view, { ...selected, neighbours: containers });
-  const rules = { ...selected, neighbours: containers, filter: agentView.agent.filter };
+  const { filter, isAutomatic } = agentView.rules;
+  const rules = { ...selected, neighbours: containers, filter, isAutomatic };
   const desired = containers.map((container) => ({
     container: container.name,
     ...desiredRecords(container, rules, agentView.facts),

@@ -39,7 +39,10 @@ export function startAgentCommand(
 export const describeAgentWait = (filter: ContainerFilter): Advice =>
   advice`No agent is running to register containers, so zkd waits for one. To start it: ${startAgentCommand(filter)}`;
 
-type PublishedRules = Pick<RegistrationRules, 'advertise' | 'isExplicit' | 'network' | 'hostAddress' | 'cluster'>;
+type PublishedRules = Pick<
+  RegistrationRules,
+  'advertise' | 'isExplicit' | 'network' | 'hostAddress' | 'cluster' | 'isAutomatic'
+>;
 
 export type AgentPresence = {
   /** The filter of the running agent, or else the stored one. */
@@ -136,5 +139,6 @@ function parseRules(stored: Readonly<Record<string, unknown>>): PublishedRules |
     network: asText(stored['network']),
     hostAddress: asText(stored['hostAddress']),
     cluster: asText(stored['cluster']),
+    isAutomatic: isAutomaticHolder(stored),
   };
 }

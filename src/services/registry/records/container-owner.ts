@@ -5,8 +5,10 @@ import { inspectAll } from '../../../servers/access/index.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import type { SessionOptions, ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { AdvertiseMode } from './advertise.js';
+import { findFilterMismatch, type ContainerFilter } from './container-filter.js';
 import { hasHostName, identifyServers, isServer, networksOf, resolveServers } from './identify-servers.js';
 import { namedServices, SERVICE_LABEL } from './labels.js';
+import { describeOtherRegistry, isBystander, type RegistryRules } from './other-registry.js';
 import {
   CONNECT_VARIABLE,
   describeIdentity,
@@ -39,7 +41,7 @@ export interface NetworkRules {
   readonly network?: string;
 }
 
-/** Why a container is left to another ZooKeeper. */
+/** Why a container is left to another ZooKeeper, or to another registry of the same one. */
 export interface Exclusion {
   readonly cause: string;
   /** How to register the container on purpose. */
@@ -75,12 +77,13 @@ export function describeOtherOwner(container: OwnedContainer, selected: Selected
 export const belongsElsewhere = (container: OwnedContainer, selected: SelectedRegistry): boolean =>
   describeOtherOwner(container, selected) !== undefined;
 
-/** Returns why an agent with these rules leaves a container to another ZooKeeper. */
+/** Returns why an agent with these rules leaves a container to another ZooKeeper, root or chroot. */
 export function findExclusion(
   container: ContainerDetails,
-  rules: SelectedRegistry & NetworkRules,
+  rules: SelectedRegistry & NetworkRules & RegistryRules,
 ): Exclusion | undefined {
-  const owner = describeOtherOwner(container, rules);
+  const owner =
+    describeOtherOwner(container, rules) ?? describeOtherRegistry(container, ownerOf(container, rules), rules);
   if (owner !== undefined)
     return { cause: `it belongs to ${owner}`, override: 'use "zkd containers register" with --service and --port' };
   const cluster = findOtherNetworkOwner(container, rules);
@@ -89,6 +92,18 @@ export function findExclusion(
     cause: `it is only on the network of ensemble "${cluster}"`,
     override: `set the label ${SERVICE_LABEL.network}=${networkName(cluster)}`,
   };
+}
+
+/** Returns why the agent's filter excludes a container, or why an automatic agent does not take it. */
+export function findMismatch(
+  container: ContainerDetails,
+  rules: SelectedRegistry & NetworkRules & RegistryRules & { readonly filter?: ContainerFilter },
+): string | undefined {
+  const mismatch = findFilterMismatch(container, rules.filter);
+  if (mismatch !== undefined || !isBystander(container, ownerOf(container, rules), rules)) return mismatch;
+  // An exclusion has the more exact cause.
+  if (findExclusion(container, rules)) return undefined;
+  return `the automatic agent takes only the ensemble's own containers on a network that zkd has not created`;
 }
 
 /** Returns the container's only network, if it may be that of another ensemble and no label selects it. */

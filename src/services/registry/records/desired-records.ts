@@ -3,8 +3,8 @@ import { networkName, parseContainerName } from '../../../cluster/index.js';
 import type { ContainerDetails, ContainerSummary, EngineIdentity, ExposedPort } from '../../../engine/index.js';
 import { messageOf, ZkdError } from '../../../errors.js';
 import { serviceAddress, type AdvertiseMode } from './advertise.js';
-import { findFilterMismatch, type ContainerFilter } from './container-filter.js';
-import { findExclusion, type Exclusion, type SelectedRegistry } from './container-owner.js';
+import type { ContainerFilter } from './container-filter.js';
+import { findExclusion, findMismatch, type Exclusion, type SelectedRegistry } from './container-owner.js';
 import { findStateProblem } from './container-state.js';
 import { isInstanceOf } from './container-services.js';
 import {
@@ -18,11 +18,11 @@ import {
 } from './labels.js';
 import { describeLostNetwork } from './lost-network.js';
 import { awaitsConfiguration, isDrained, type Marks } from './marks.js';
+import type { RegistryRules } from './other-registry.js';
 import type { ZkdRecord } from './records.js';
 import { instancePath } from './registry-paths.js';
 
-export interface RegistrationRules extends LabelRules, SelectedRegistry {
-  readonly root: string;
+export interface RegistrationRules extends LabelRules, SelectedRegistry, RegistryRules {
   readonly filter?: ContainerFilter;
   /** The network whose address is registered if a container is on several networks and no label selects one. */
   readonly network?: string;
@@ -88,7 +88,7 @@ export function desiredRecords(
 ): DesiredRecords {
   const reachable = withNetwork(container, engine);
   const { services, network: ownNetwork, problems, notes } = servicesOf(reachable, rules);
-  const mismatch = findFilterMismatch(container, rules.filter);
+  const mismatch = findMismatch(container, rules);
   const exclusion = mismatch === undefined ? findExclusion(container, rules) : undefined;
   const obstacle = findObstacle(container, mismatch, exclusion);
   const network = ownNetwork ?? rules.network ?? findEnsembleNetwork(reachable, rules, engine);

@@ -98,13 +98,18 @@ export type Ownership = 'own' | 'other' | 'unknown';
  * copy it to another ensemble. It only recognises a ZooKeeper that is reached by different addresses.
  */
 export function ownershipOf(owner: RegistryIdentity, selected: RegistryIdentity): Ownership {
-  const byServers = compareServers(owner, selected);
-  if (byServers === 'other') return 'other';
-  const hasSameServers =
-    byServers === 'own' || sharesServer(owner.connect?.servers ?? [], selected.connect?.servers ?? []);
-  if (hasSameServers) return chrootOf(owner) === chrootOf(selected) ? 'own' : 'unknown';
+  if (compareServers(owner, selected) === 'other') return 'other';
+  if (hasSameServers(owner, selected)) return chrootOf(owner) === chrootOf(selected) ? 'own' : 'unknown';
   return owner.registryId !== undefined && owner.registryId === selected.registryId ? 'own' : 'unknown';
 }
+
+const hasSameServers = (owner: RegistryIdentity, selected: RegistryIdentity): boolean =>
+  compareServers(owner, selected) === 'own' ||
+  sharesServer(owner.connect?.servers ?? [], selected.connect?.servers ?? []);
+
+/** Whether the connection string of `owner` leads to the selected servers, but to other znodes. */
+export const hasOtherChroot = (owner: RegistryIdentity, selected: RegistryIdentity): boolean =>
+  owner.connect !== undefined && hasSameServers(owner, selected) && chrootOf(owner) !== chrootOf(selected);
 
 export const hasKnownServers = ({ cluster, unmanaged }: RegistryIdentity): boolean =>
   (cluster ?? unmanaged) !== undefined;

@@ -5,10 +5,10 @@ import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { agentLeasePath } from '../agent/leader-lease.js';
 import { findAgent } from '../agent/running-agent.js';
 import { readStoredRules } from '../agent/stored-rules.js';
-import { findFilterMismatch } from '../records/container-filter.js';
 import {
-  belongsElsewhere,
+  describeOtherOwner,
   findExclusion,
+  findMismatch,
   ownerOf,
   withNeighbours,
   type SelectedRegistry,
@@ -16,6 +16,7 @@ import {
 import type { EngineView, Registration } from '../records/join-containers.js';
 import { isInstanceOf } from '../records/container-services.js';
 import { mayBelongToService } from '../records/labels.js';
+import { describeOtherRegistry, describeOtherRoot } from '../records/other-registry.js';
 import { hasKnownServers, OWNER_LABEL, ownershipOf, type RegistryIdentity } from '../records/ownership.js';
 
 /** Why a container is no candidate, although no rule of the agent excludes it. */
@@ -47,9 +48,9 @@ export interface Candidates {
   /** The containers of the service in the selected states, whichever ZooKeeper they belong to. */
   readonly instances: readonly ContainerSummary[];
   readonly candidates: readonly ContainerSummary[];
-  /** The cause for each container that is left to another ZooKeeper or that the filter excludes, by its id. */
+  /** The cause for each container that is left to another registry or that the filter excludes, by its id. */
   readonly skipped: ReadonlyMap<string, string>;
-  /** The ids of those that are known to belong to another ZooKeeper, and have no record here. They need no mention. */
+  /** The ids of those that are known to belong to another registry, and have no record here. They need no mention. */
   readonly foreign: ReadonlySet<string>;
 }
 
@@ -86,13 +87,23 @@ export async function findCandidates(
   // A tunnel or a proxy hides the servers, but the running agent of this engine has identified them.
   const identified = hasKnownServers(known) ? known : { ...known, cluster: agent.rules?.cluster };
   const selected = await withNeighbours(identified, engine, inspected);
-  const rules = { ...selected, advertise: agent.rules?.advertise, network: agent.rules?.network };
+  const { advertise, network, isAutomatic } = agent.rules ?? {};
+  // Behind a tunnel, only the session has the chroot.
+  const connect = selected.connect ?? { servers: [], chroot: session.chroot };
+  const registry = { ...selected, connect, root };
+  const rules = { ...registry, advertise, network, isAutomatic, filter: agent.filter };
+  // If the service has replicas for this very root, those of the default root are another deployment.
+  const hasOwnReplicas = inspected.some((container) => isCreatedFor(container, selected, root));
   for (const container of inspected) {
+    const owner =
+      describeOtherOwner(container, selected) ??
+      describeOtherRegistry(container, ownerOf(container, selected), registry) ??
+      (hasOwnReplicas ? describeOtherRoot(container, root) : undefined);
     // A record outweighs the filter and the container's network, but not its owner, because a restore can copy records.
-    if (isRegistered(container) && !belongsElsewhere(container, selected)) continue;
-    const exclusion = findExclusion(container, rules);
-    if (exclusion && !isRegistered(container)) foreign.add(container.id);
-    const cause = exclusion?.cause ?? findFilterMismatch(container, agent.filter);
+    if (isRegistered(container) && owner === undefined) continue;
+    const exclusion = owner === undefined ? findExclusion(container, rules)?.cause : `it belongs to ${owner}`;
+    if (exclusion !== undefined && !isRegistered(container)) foreign.add(container.id);
+    const cause = exclusion ?? findMismatch(container, rules);
     if (cause !== undefined) skipped.set(container.id, cause);
   }
   const isCandidate = (summary: ContainerSummary): boolean => {

@@ -156,6 +156,16 @@ describe('cluster stop --services and cluster start --services', () => {
     expect(await world.listUsable()).toEqual(['web-1']);
   });
 
+  it('need no other selection than the name, and do not say that there is nothing to do', async () => {
+    const env = { ZKD_CLUSTER: 'missing' };
+    await world.succeed('cluster:stop zk --services');
+    await world.succeed('cluster:start zk');
+    const { stdout } = await world.succeed('cluster:start zk --services', { env });
+    expect(stdout).toBe('web-1: started\nweb-2: started\nzkd-lb-web: started\n');
+    await world.succeed('cluster:stop zk');
+    expect((await world.succeed('cluster:stop zk --services', { env })).stdout).not.toContain('nothing');
+  });
+
   it('wait in the ensemble that is named, whatever ZKD_CLUSTER says', async () => {
     await world.keepRegistered();
     await world.succeed('cluster:stop zk --services');

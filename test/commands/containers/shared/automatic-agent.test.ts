@@ -62,6 +62,17 @@ describe('no agent is started', () => {
     expect(agents.started).toEqual([]);
   });
 
+  it.each([
+    'lb:up web --connect zkd-zk-1:2181',
+    'containers:restart typo',
+    'containers:rollout typo --env A=1',
+    'config:sync shop --service typo --path /app.env --restart',
+  ])('if "%s" is rejected', async (line) => {
+    await world.succeed('config:set shop/color blue');
+    expect((await run(line)).exitCode).not.toBe(0);
+    expect(agents.started).toEqual([]);
+  });
+
   it("if zkd is a container's main process", async () => {
     agents.isMainProcess = () => true;
     expect((await run(RUN)).stderr).toMatch(NO_AGENT);
@@ -81,7 +92,39 @@ describe('no agent is started', () => {
   });
 });
 
+it('a restart starts the agent first if only that can tell whether a container belongs to the registry', async () => {
+  await world.start('manual', { 'zkd.service': 'api', 'zkd.port': '80' });
+  await run('containers:restart api --timeout 50ms');
+  expect(agents.started).toHaveLength(1);
+});
+
+describe.each(['cluster:up zk', 'cluster:start zk'])('%s starts an agent', (line) => {
+  beforeEach(() => world.engine.stopContainer('web-1'));
+
+  it('for a replica that was created with a connection string', async () => {
+    await world.succeed(`${RUN} --name app --connect zkd-zk-1:2181 --network zkd-zk`);
+    expect((await run(line)).stderr).toContain(STARTED);
+  });
+
+  it('for a chroot, at the address that this machine reaches', async () => {
+    await world.succeed(`${RUN} --name app --connect zkd-zk-1:2181/app --network zkd-zk`);
+    await run(line);
+    expect(agents.started.map(({ env }) => env['ZKD_CONNECT'])).toEqual(['127.0.0.1:2181/app']);
+  });
+
+  it('for the root of a balancer without replicas', async () => {
+    await world.succeed('lb:up web --image haproxy:2.6 --root /apps');
+    await run(line);
+    expect(agents.started.map(({ argv }) => argv)).toEqual([expect.arrayContaining(['--root=/apps'])]);
+  });
+});
+
 describe('an automatic agent', () => {
+  it('gets the address that this machine reaches instead of the internal one with a chroot', async () => {
+    await run(`${RUN} --name app --connect zkd-zk-1:2181/app --network zkd-zk`);
+    expect(agents.started[0]?.env).toMatchObject({ ZKD_CLUSTER: 'zk', ZKD_CONNECT: '127.0.0.1:2181/app' });
+  });
+
   it('gets only the target, the login and the root', async () => {
     await run(`${RUN} --name app --root /apps`, { ZKD_AUTH: 'digest:app:s3cret', ZKD_PAYLOAD: 'none', TOKEN: 'a' });
     const [{ argv, env } = { argv: [], env: {} }] = agents.started;

@@ -1,0 +1,42 @@
+/** Finds the registries of a managed ensemble in which its running services need an agent. */
+import { APP_LABEL } from '../../cluster/index.js';
+import { isUp, type ContainerSummary, type Engine } from '../../engine/index.js';
+import { asBalancer, identityOf } from '../../services/balancer/index.js';
+import { DEFAULT_ROOT, ownerOf, readServersLabel, type RegistryIdentity } from '../../services/registry/index.js';
+
+interface ServiceRegistry {
+  readonly root: string;
+  readonly chroot: string | null;
+}
+
+/** `listed` are the containers from before the ensemble's start. If their labels rule out a service, it returns at once. */
+export async function findServiceRegistries(
+  cluster: string,
+  listed: readonly ContainerSummary[],
+  engine: Engine,
+): Promise<ServiceRegistry[]> {
+  if (!listed.some((container) => mayBeServiceOf(container, cluster))) return [];
+  const { findEnsembleServices } = await import('../../services/deployment/index.js');
+  const { replicas, balancers } = await findEnsembleServices(cluster, engine);
+  const followed = balancers.filter(isUp).flatMap((container) => asBalancer(container)?.creation.registry ?? []);
+  const registries = [
+    ...replicas.filter(isUp).map((replica) => toRegistry(replica.labels[APP_LABEL.root], ownerOf(replica))),
+    ...followed.map((registry) => toRegistry(registry.root, identityOf(registry))),
+  ];
+  return [...new Map(registries.map((registry) => [JSON.stringify(registry), registry])).values()];
+}
+
+const toRegistry = (root: string | undefined, { connect }: RegistryIdentity): ServiceRegistry => ({
+  root: root ?? DEFAULT_ROOT,
+  chroot: connect?.chroot ?? null,
+});
+
+function mayBeServiceOf(container: ContainerSummary, cluster: string): boolean {
+  const balancer = asBalancer(container);
+  if (balancer) return identityOf(balancer.creation.registry).cluster === cluster;
+  const { labels } = container;
+  if (!(APP_LABEL.run in labels)) return false;
+  if (APP_LABEL.cluster in labels) return labels[APP_LABEL.cluster] === cluster;
+  const servers = readServersLabel(labels);
+  return servers === undefined || servers.cluster === cluster;
+}
