@@ -133,7 +133,9 @@ it('the automatic agent of a secure ensemble has no password in its arguments or
 it('the automatic agents on a shared network take only the replicas of their registry, also after a sleep', async () => {
   const network = `${ensembles.name()}-shared`;
   await docker('network', 'create', network);
-  ensembles.defer(async () => void (await docker('network', 'rm', network)));
+  ensembles.defer(async () => {
+    await docker('network', 'rm', network);
+  });
   const { name, succeed, listAgents } = createJob();
   await up(name, ...SETTINGS, '--network', network);
   const labels = ['--label', 'zkd.service=web', '--label', 'zkd.port=80'];
