@@ -9,7 +9,7 @@ interface ServiceRegistry {
   readonly chroot: string | null;
 }
 
-/** `listed` are the containers from before the ensemble's start. If their labels rule out a service, it returns at once. */
+/** Makes no request if the labels of `listed`, the containers from before the start, rule out any service. */
 export async function findServiceRegistries(
   cluster: string,
   listed: readonly ContainerSummary[],
