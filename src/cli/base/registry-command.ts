@@ -64,7 +64,7 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
     const target = await this.targets.first();
     const cluster =
       target.kind === 'ensemble' ? target.cluster : await confirmNamedCluster(target, this.targets.context);
-    return findOwnName(name, cluster, await this.engine());
+    return cluster === undefined ? name : findOwnName(name, cluster, await this.engine());
   };
 
   /** Reads the containers of the engine. If the engine is unavailable, warns once and returns undefined. */
