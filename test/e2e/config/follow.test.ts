@@ -72,6 +72,15 @@ describe('a binary value', () => {
   });
 });
 
+it('a template with 28,000 lookups needs less than 128 MB of heap', async () => {
+  await apply('long: {key: value}');
+  const file = await template('long.hbs', 'key={{get "long/key"}}\n'.repeat(28_000));
+  const env = { ...options.env, NODE_OPTIONS: '--max-old-space-size=128' };
+  const { exitCode, stdout } = resultOf(await startZkd(['config', 'render', file], { ...options, env }));
+  expect(exitCode).toBe(0);
+  expect(stdout === 'key=value\n'.repeat(28_000)).toBe(true);
+});
+
 describe('a template that never finishes', () => {
   it('fails after --timeout of CPU time, and stops at once on a signal', { tags: ['linux'] }, async () => {
     await apply(`loop:\n${Array.from({ length: 300 }, (_, index) => `  key-${index}: x\n`).join('')}`);

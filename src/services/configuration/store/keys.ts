@@ -45,8 +45,8 @@ export const partsOf = (key: string): string[] => key.split(/[./]/);
 
 /** Returns the folders that contain the key, the nearest first: `app/db` and `app` for `app/db.url`. */
 export function foldersOf(key: string): string[] {
-  const parts = partsOf(key);
-  return parts.slice(1).map((_, index) => keyOf(parts.slice(0, parts.length - 1 - index)));
+  const standardKey = keyOf(partsOf(key));
+  return Array.from(standardKey.matchAll(/[./]/g), ({ index }) => standardKey.slice(0, index)).reverse();
 }
 
 /** Whether the key is the prefix or below it. */

@@ -6,6 +6,7 @@ import { messageOf, ZkdError } from '../../../errors.js';
 import { splitLines } from '../../../runtime/text/decode-text.js';
 import { MIB } from '../../../runtime/bytes.js';
 import { formatCount } from '../../../runtime/text/plural.js';
+import { foldRuns, renderRun, RUN_HELPER, takeSections, type PlainHelpers } from './long-templates.js';
 
 /** The arguments of a helper: positional values and named options. */
 export interface HelperCall {
@@ -50,8 +51,16 @@ export function createPlainObject(entries: Iterable<readonly [string, unknown]>)
 
 export const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
-/** The option `trackIds`, which the library's types lack, tells helpers which values are literals in the template. */
-const COMPILE_OPTIONS = { strict: true, noEscape: true, trackIds: true, knownHelpers: { log: false } };
+const COMPILE_OPTIONS = {
+  strict: true,
+  noEscape: true,
+  // This option, which the library's types lack, tells helpers which values are literals in the template.
+  trackIds: true,
+  knownHelpers: { log: false },
+  // The parser has already removed the lines of blocks, and the start of a section need not be the start of a line.
+  ignoreStandalone: true,
+};
+const RUNTIME_OPTIONS = { allowProtoPropertiesByDefault: false, allowProtoMethodsByDefault: false };
 
 /** An instance of the library for a single template. */
 type TemplateEngine = typeof Handlebars;
@@ -72,19 +81,32 @@ export function render(engine: TemplateEngine, template: string, helpers: Readon
   engine.unregisterHelper('log');
   engine.registerHelper('each', requireObjectArgument(each));
   engine.registerHelper('with', requireObjectArgument(withHelper));
-  for (const [name, helper] of Object.entries({ lookup, ...helpers }))
-    engine.registerHelper(name, wrapHelper(name, helper));
+  const plainHelpers: PlainHelpers = new Map(
+    Object.entries({ lookup, ...helpers }).map(([name, helper]) => [name, wrapHelper(name, helper)]),
+  );
+  for (const [name, helper] of plainHelpers) engine.registerHelper(name, helper);
   const text = withTranslatedErrors(() => {
-    const run = engine.compile(withNumbersAsText(engine.parse(template), template), COMPILE_OPTIONS);
-    return run(createPlainObject([]), { allowProtoPropertiesByDefault: false, allowProtoMethodsByDefault: false });
+    const program = withNumbersAsText(engine.parse(template), template);
+    const runs: hbs.AST.Statement[][] = [];
+    foldRuns(program, plainHelpers, runs);
+    engine.registerHelper(RUN_HELPER, (index: number) => renderRun(runs[index] ?? [], plainHelpers));
+    let output = '';
+    for (const section of takeSections(program)) {
+      output += engine.compile(section, COMPILE_OPTIONS)(createPlainObject([]), RUNTIME_OPTIONS);
+      if (output.length > MAX_OUTPUT_LENGTH) throw outputTooLongError();
+    }
+    return output;
   });
-  if (text.length > MAX_OUTPUT_LENGTH) throw outputTooLongError();
   if (!text.includes(NON_TEXT_MARKER)) return text;
   throw new ZkdError(
     'usage',
     'The template outputs a list or an object: select one of its fields, or use the json helper',
   );
 }
+
+/** Returns the lists and nodes in a part of the syntax tree. */
+const childrenOf = (node: object): object[] =>
+  Object.values(node).filter((part): part is object => Array.isArray(part) || (isObject(part) && 'type' in part));
 
 interface NumberLiteral {
   readonly value: number;
@@ -111,7 +133,7 @@ function withNumbersAsText<T>(tree: T, template: string): T {
     if (!isObject(node)) return;
     if ('params' in node && Array.isArray(node.params)) node.params = node.params.map(asText);
     if ('type' in node && node.type === 'HashPair' && 'value' in node) node.value = asText(node.value);
-    for (const part of Object.values(node)) visit(part);
+    for (const part of childrenOf(node)) visit(part);
   };
   visit(tree);
   return tree;
@@ -142,7 +164,7 @@ function* callsIn(node: unknown): Generator<TemplateUse> {
     const first = params[0]?.type === 'StringLiteral' ? params[0].value : undefined;
     yield { name: String(path.original), first: typeof first === 'string' ? first : undefined };
   }
-  for (const part of Object.values(node)) yield* callsIn(part);
+  for (const part of childrenOf(node)) yield* callsIn(part);
 }
 
 const lookup: Helper = {

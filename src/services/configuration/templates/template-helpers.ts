@@ -2,8 +2,8 @@
 import { ZkdError } from '../../../errors.js';
 import { describeTags, selectEndpoints, servicePath } from '../../registry/index.js';
 import { bytesOf, textOf } from '../formats/bytes-as-text.js';
-import { isBelow, keyOfPath, parseKey, partsOf } from '../store/keys.js';
-import type { ConfigurationKey } from '../store/read.js';
+import { foldersOf, isBelow, keyOfPath, parseKey, partsOf } from '../store/keys.js';
+import type { Configuration, ConfigurationKey } from '../store/read.js';
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { Sources } from './template-data.js';
 import { createPlainObject, type HelperCall, type Helper } from './template-engine.js';
@@ -120,9 +120,27 @@ function keysBelow(
   }
   const prefix = requireKey(first);
   checkKeyIsReadable(sources, prefix, true);
-  const found = [...keys].filter(([key]) => key !== prefix && isBelow(prefix, key));
+  const found = groupByFolder(keys).get(prefix) ?? [];
   checkCount(found.length, named, `keys below "${prefix}"`, { prefix });
-  return found.map(([key, entry]) => [key.slice(prefix.length + 1), entry]);
+  return found.map((entry) => [entry.key.slice(prefix.length + 1), entry]);
+}
+
+const groupedKeys = new WeakMap<Configuration['keys'], Map<string, ConfigurationKey[]>>();
+
+/** Returns all keys below each folder. They are grouped only once, because a template may list each folder. */
+function groupByFolder(keys: Configuration['keys']): ReadonlyMap<string, readonly ConfigurationKey[]> {
+  const known = groupedKeys.get(keys);
+  if (known) return known;
+  const groups = new Map<string, ConfigurationKey[]>();
+  for (const entry of keys.values()) {
+    for (const folder of foldersOf(entry.key)) {
+      const group = groups.get(folder) ?? [];
+      group.push(entry);
+      groups.set(folder, group);
+    }
+  }
+  groupedKeys.set(keys, groups);
+  return groups;
 }
 
 /** Throws `not-found` if a list has fewer items than `min=`, which defaults to 1: an empty list is rarely intended. */
@@ -175,7 +193,8 @@ function withLists(
   for (const [name, value] of entries) {
     const [, list, index] = /^(.+)\[(\d+)\]$/.exec(name) ?? [];
     if (list === undefined) others.push([name, value]);
-    else lists.set(list, [...(lists.get(list) ?? []), [Number(index), value]]);
+    else if (lists.has(list)) lists.get(list)?.push([Number(index), value]);
+    else lists.set(list, [[Number(index), value]]);
   }
   if (lists.size === 0) return entries;
   const gathered = [...lists].map(([name, items]) => {

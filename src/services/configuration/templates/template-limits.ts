@@ -1,7 +1,7 @@
 /**
  * Limits the time and memory that a template may use, because it blocks its thread while it runs. Templates first run
  * in the main thread, where nearly all finish quickly. A slow template is started again in a worker thread, which can
- * be terminated at any time.
+ * be terminated at any time. A long template starts there.
  */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { Worker } from 'node:worker_threads';
 import { hasSystemCode, ZkdError } from '../../../errors.js';
+import { limitHeapGrowth } from '../../../runtime/process/heap-growth.js';
 import type { InputLimit } from '../../../runtime/streams/read-at-most.js';
 import { Advice } from '../../../runtime/text/suggestion.js';
 import { prepareTask, type ResultOf, type TemplateTask } from './template-task.js';
@@ -30,22 +31,25 @@ export type WorkerResponse =
 const WORKER_PATH = fileURLToPath(new URL('../../../helpers/template-worker.js', import.meta.url));
 /** The time limit in the main thread, which cannot handle signals while a template runs. */
 const MAIN_THREAD_TIMEOUT_MS = 500;
+/** A longer template may not finish in that time, and the memory of the attempt would stay in use. */
+const MAIN_THREAD_MAX_LENGTH = 64 * 1024;
 const WORKER_TIMEOUT_MS = 10_000;
 /** The CPU time that a worker may use to load its code, in addition to the limit of the template. */
 const WORKER_START_MS = 1000;
 const CPU_CHECK_INTERVAL_MS = 100;
 const WORKER_MEMORY_MB = 512;
+/** The space for new objects. The library creates so much garbage that it would fill Node's default of 48 MB. */
+const WORKER_YOUNG_MEMORY_MB = 6;
 
 /** Runs a template task. Rejects with `usage` if the template exceeds the limit for time or memory. */
 export async function runWithinLimits<Task extends TemplateTask>(
   task: Task,
   limits: TemplateLimits = {},
 ): Promise<ResultOf<Task>> {
-  const work = await prepareTask(task);
   // There is no compiled worker when the sources are run directly, as in tests.
-  if (!existsSync(WORKER_PATH)) return work();
+  if (!existsSync(WORKER_PATH)) return (await prepareTask(task))();
   try {
-    return runInMainThread(work);
+    if (task.template.length <= MAIN_THREAD_MAX_LENGTH) return runInMainThread(await prepareTask(task));
   } catch (error) {
     if (!hasSystemCode(error, 'ERR_SCRIPT_EXECUTION_TIMEOUT')) throw error;
   }
@@ -82,13 +86,14 @@ async function runInWorker(
   task: TemplateTask,
   { signal, timeoutMs = WORKER_TIMEOUT_MS }: TemplateLimits,
 ): Promise<unknown> {
+  await limitHeapGrowth();
   signal?.throwIfAborted();
   const worker = new Worker(WORKER_PATH, {
     workerData: task,
     // A thread would run the user's preloads again. Options for the whole process apply to it anyway.
     execArgv: [],
     env: { ...process.env, NODE_OPTIONS: '' },
-    resourceLimits: { maxOldGenerationSizeMb: WORKER_MEMORY_MB },
+    resourceLimits: { maxOldGenerationSizeMb: WORKER_MEMORY_MB, maxYoungGenerationSizeMb: WORKER_YOUNG_MEMORY_MB },
   });
   const exceeded = new AbortController();
   const timeout = exceeded.signal;
@@ -110,7 +115,8 @@ async function runInWorker(
     const problem = isTooLarge
       ? `needs more than ${WORKER_MEMORY_MB} MB of memory`
       : `takes longer than ${timeoutMs / 1000} s of CPU time`;
-    throw new ZkdError('usage', `The template ${problem}: check it for nested loops`, { cause: error });
+    const remedy = /#\s*each\b/.test(task.template) ? 'check it for nested loops' : 'split it into several templates';
+    throw new ZkdError('usage', `The template ${problem}: ${remedy}`, { cause: error });
   } finally {
     clearInterval(meter);
     await worker.terminate();
