@@ -27,13 +27,13 @@ export function parseProperties(lines: readonly string[], report: ReportProblem)
     if (/^([#!]|\s*$)/.test(text)) continue;
     // A comment can follow a continued line that is still empty.
     if (text === '\\' && /^[#!\\]/.test(trimmedLine(index + 1))) continue;
-    let part = text;
-    while (isContinued(part)) {
+    let start = '';
+    while (isContinued(text)) {
+      start += text.slice(0, -1);
       index += 1;
-      part = trimmedLine(index);
-      text = text.slice(0, -1) + part;
+      text = trimmedLine(index);
     }
-    const assignment = parseAssignment(text, line, report);
+    const assignment = parseAssignment(start + text, line, report);
     if (assignment) documents.at(-1)?.push(assignment);
   }
   return documents;

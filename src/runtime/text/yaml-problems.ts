@@ -115,7 +115,7 @@ const COMMON_MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^\s*(```|~~~)/, 'this line is Markdown, not YAML: remove it'],
   [/^ *[\t\u00a0]/, 'it is indented with a tab or a non-breaking space: use normal spaces'],
   [
-    /^[\s-]*[^\s:：]+(?:\s*：|:\u00a0)/,
+    /^(?:[\s-]*\s)?[^\s:：]+(?:\s*：|:\u00a0)/,
     'the colon is full-width, or is followed by a non-breaking space: retype it as ": "',
   ],
   [KEY_WITHOUT_SPACE, NO_SPACE_AFTER_COLON],
@@ -140,7 +140,7 @@ export function detectOtherFormat(text: string): string | undefined {
  */
 function findCommonMistake(text: string, problems: readonly string[]): string | undefined {
   const lineNumbers = problems.map((problem) => Number(/^line (\d+)/.exec(problem)?.[1] ?? Infinity));
-  const first = Math.min(...lineNumbers);
+  const first = lineNumbers.reduce((a, b) => Math.min(a, b), Infinity);
   const lines = text.split('\n');
   for (const lineNumber of [first, first + 1]) {
     const line = lines[lineNumber - 1] ?? '';

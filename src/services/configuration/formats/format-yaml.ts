@@ -22,7 +22,7 @@ export async function formatYaml(values: ReadonlyMap<string, FileValue>): Promis
   const scalarOf = (value: FileValue): unknown => {
     if (value === null) return Object.assign(new Scalar(''), { tag: SECRET_TAG, type: Scalar.QUOTE_DOUBLE });
     const plain = toYamlValue(value);
-    if (plain === '=' || (typeof plain === 'string' && /^[^\n]*\t[^\n]*$/.test(plain))) return quoted(plain);
+    if (plain === '=' || (typeof plain === 'string' && /^[^\n\t]*\t[^\n]*$/.test(plain))) return quoted(plain);
     if (typeof plain !== 'string' || !plain.includes('\n')) return plain;
     return Object.assign(new Scalar(plain), {
       type: NEEDS_QUOTES.test(plain) ? Scalar.QUOTE_DOUBLE : Scalar.BLOCK_LITERAL,

@@ -26,7 +26,10 @@ export const COLON_IN_NAME = /:["'[{]/;
 
 /** Returns the name before the colon if the line looks like a key with no space after its colon. */
 export const nameWithoutSpace = (line: string): string | undefined =>
-  KEY_WITHOUT_SPACE.test(line) ? /([^\s:]+):/.exec(line)?.[1] : undefined;
+  KEY_WITHOUT_SPACE.test(line) ? /(?<![^\s:])([^\s:]+):/.exec(line)?.[1] : undefined;
+
+/** Removes the indexes that the elements of a list add to a name. */
+const withoutIndex = (part: string): string => part.replace(/\[\d+\].*/s, '');
 
 /** Finds the keys whose name or value is one of these texts. With aliases, one text can occur in several keys. */
 export function findAmbiguities(
@@ -35,9 +38,12 @@ export function findAmbiguities(
 ): Ambiguity[] {
   if (texts.length === 0) return [];
   const byText = new Map(texts.map((ambiguous) => [ambiguous.text, ambiguous]));
+  const byPart = new Map(
+    texts.toReversed().flatMap((ambiguous) => partsOf(ambiguous.text).map((part) => [withoutIndex(part), ambiguous])),
+  );
   return [...values].flatMap(([key, value]): Ambiguity[] => {
     const part = partsOf(key).find((name) => COLON_IN_NAME.test(name));
-    const inName = part === undefined ? undefined : texts.find(({ text }) => text.includes(part));
+    const inName = part === undefined ? undefined : byPart.get(withoutIndex(part));
     if (inName) return [{ line: inName.line, key, intendedKeys: [key.slice(0, key.search(COLON_IN_NAME))] }];
     const inValue = byText.get(String(value));
     if (!inValue) return [];

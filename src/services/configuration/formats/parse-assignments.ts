@@ -15,6 +15,7 @@ import {
 import { collectKeys } from './key-collector.js';
 import { parseDotenv } from './parse-dotenv.js';
 import { parseProperties } from '../../../runtime/text/parse-properties.js';
+import { checkNames } from './size-limits.js';
 import { joinDocuments, problemOfName, type FileDocument } from './spring-documents.js';
 
 interface AssignmentOptions {
@@ -34,6 +35,7 @@ export function parseAssignments(
   const parsed = format === 'properties' ? parseProperties(lines, report) : parseDotenv(lines, report);
   const assignments = parsed.flat();
   if (assignments.length > MAX_KEYS) throw invalidFileError(source, [`it has more than ${MAX_KEYS} keys`]);
+  checkNames(assignments, source);
   const documents = parsed.filter(({ length }) => length > 0).map((document) => documentOf(document, app, report));
   const [first, second] = documents;
   if (problems.size > 0) throw invalidFileError(source, [...problems]);

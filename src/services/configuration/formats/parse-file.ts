@@ -8,6 +8,7 @@ import { checkApplicationName, type ConfigurationFile, type FileFormat } from '.
 import { findNestedYamlLine } from './nested-yaml.js';
 import { parseAssignments } from './parse-assignments.js';
 import { parseYaml } from './parse-yaml.js';
+import { checkFolders, checkTextSize } from './size-limits.js';
 
 export interface FileOptions {
   /** The application that all keys of the file belong to. If absent, the file names the applications. */
@@ -34,7 +35,9 @@ export async function parseFile(bytes: Buffer, source: string, options: FileOpti
   const { app, format, 'skip-conditional': skipsConditional = false } = options;
   checkApplicationName(app);
   const decoded = decodeText(bytes);
-  const text = splitLines(decoded ?? bytes.toString('latin1')).join('\n');
+  const original = decoded ?? bytes.toString('latin1');
+  checkTextSize(original, source);
+  const text = splitLines(original).join('\n');
   const input: Input = { bytes, text, isUnicode: decoded !== undefined, source, app, skipsConditional };
   const jsonComment = format === undefined || format === 'json' ? findJsonComment(text) : undefined;
   if (jsonComment !== undefined) throw invalidFileError(source, [jsonComment]);
@@ -42,6 +45,7 @@ export async function parseFile(bytes: Buffer, source: string, options: FileOpti
   if (format === undefined) rejectNestedYaml(input, selectedFormat);
   const file = await parseAs(input, selectedFormat);
   if (file.collisions.length > 0) throw invalidFileError(source, file.collisions);
+  checkFolders(file.values.keys(), source);
   return file;
 }
 

@@ -19,12 +19,15 @@ import {
   checkApplicationName,
   hasLoneSurrogate,
   LONE_SURROGATE_PROBLEM,
+  MAX_KEYS,
   type ConfigurationFile,
 } from './configuration-file.js';
 import { collectKeys } from './key-collector.js';
 import { COLON_IN_NAME, findAmbiguities, nameWithoutSpace, type AmbiguousText } from './missing-spaces.js';
+import { checkYamlSize, withoutStackTraces } from './size-limits.js';
 import { joinDocuments, problemOfName } from './spring-documents.js';
-import { flattenDocument, SECRET, type FlatDocument, type FlattenContext } from './yaml-entries.js';
+import { flattenDocument, SECRET, TOO_MANY_KEYS, type FlatDocument, type FlattenContext } from './yaml-entries.js';
+import { countCopiedNodes } from './yaml-copies.js';
 
 interface ParseOptions {
   /** The application that all keys of the file belong to. If absent, the top level names the applications. */
@@ -35,6 +38,8 @@ interface ParseOptions {
 }
 
 export const SECRET_TAG = '!secret';
+/** A key needs two nodes, and a merged key may be overridden. */
+const MAX_COPIED_NODES = 10 * MAX_KEYS;
 const BINARY_TAG = 'tag:yaml.org,2002:binary';
 
 /**
@@ -57,11 +62,14 @@ export async function parseYaml(
       `it is a ${otherFormat} file: write the keys as YAML, or pass --format properties or --format dotenv`,
     ]);
   const yaml = await import('yaml');
+  checkYamlSize(yaml, text, source);
   const lines = new yaml.LineCounter();
   const options = createParserOptions(lines);
-  const totals = { count: 0, size: 0 };
+  const totals = { count: 0, size: 0, nameLength: 0, copiedNodes: 0 };
   const context: ParseContext = { yaml, text, lines, source, app, isSpring, ambiguousTexts: [], warnings: [], totals };
-  const parsed = isSpring ? yaml.parseAllDocuments(text, options) : [yaml.parseDocument(text, options)];
+  const parsed = withoutStackTraces(() =>
+    isSpring ? yaml.parseAllDocuments(text, options) : [yaml.parseDocument(text, options)],
+  );
   const documents = Array.from(parsed).flatMap((document) => readDocument(document, context) ?? []);
   const [first] = documents;
   if (!first) throw invalidFileError(source, [`line 1: ${NO_MAPPING}`], text);
@@ -123,6 +131,10 @@ function readDocument(document: Yaml.Document.Parsed, context: ParseContext): Fl
     Scalar: (role, node) => checkScalar(node, role, context, report),
   });
   if (problems.length > 0) throw invalidFileError(source, problems, text);
+  context.totals.copiedNodes += countCopiedNodes(yaml, document.contents);
+  if (context.totals.copiedNodes === Infinity)
+    throw invalidFileError(source, ['a merged mapping or a key contains itself']);
+  if (context.totals.copiedNodes > MAX_COPIED_NODES) throw invalidFileError(source, [TOO_MANY_KEYS]);
   const content = contentOf(() => document.toJS({ mapAsMap: true, maxAliasCount: -1 }) as unknown, source);
   if (!content) return undefined;
   const { line } = lines.linePos(isSpring ? document.range[0] : 0);
@@ -189,8 +201,11 @@ interface SourceNode {
 
 const NO_VALUE = 'the value is missing: use "" for an empty value, or {} for no keys';
 
-const isAtLineStart = (text: string, position: number): boolean =>
-  text.slice(text.lastIndexOf('\n', position - 1) + 1, position).trim() === '';
+function isAtLineStart(text: string, position: number): boolean {
+  let start = position;
+  while (/[^\S\n]/.test(text.charAt(start - 1))) start -= 1;
+  return start === 0 || text[start - 1] === '\n';
+}
 
 /** A key with a full-width colon, or with a non-breaking space after its colon. */
 const UNUSUAL_COLON = /^\s*[\w./[\]-]+(:\u00a0|\s*：)/;

@@ -5,8 +5,10 @@
 import { messageOf, type ZkdError } from '../../../errors.js';
 import { invalidFileError } from '../../../runtime/text/yaml-problems.js';
 import { parseKey } from '../store/keys.js';
-import { appOf, type FileEntry, type FileKeys } from './configuration-file.js';
+import { MAX_KEYS, type FileEntry, type FileKeys } from './configuration-file.js';
 import { KeyCollector } from './key-collector.js';
+import { OverrideIndex, withoutApp } from './override-index.js';
+import { MAX_NAMES_LENGTH, tooLargeError } from './size-limits.js';
 
 export interface FileDocument extends Pick<FileKeys, 'lists'> {
   readonly entries: readonly FileEntry[];
@@ -19,7 +21,8 @@ const CONDITION = /^[^/]+\/spring\.config\.activate\./;
 const PLAIN_PROFILE = /^[\p{L}\p{N}_+-]+$/u;
 const SKIP_CONDITIONAL =
   "To use the other documents, pass --skip-conditional, and keep this one in the application's own file";
-const SLASH_IN_MAP_KEY = /\[[^\]]*\/[^\]]*\]/;
+const TOO_MANY_COPIES = 'it has too many keys after they are copied to each of their profiles';
+const SLASH_IN_MAP_KEY = /(?:^|\])[^[\]]*\[[^\]/]*\/[^\]]*\]/;
 
 /** Returns why a name cannot be stored with the meaning that it has in Spring, or undefined if it can. */
 export function problemOfName(name: string): string | undefined {
@@ -44,6 +47,8 @@ export function joinDocuments(documents: readonly FileDocument[], source: string
   const apps = new Set<string>();
   const lists = new Map<string, number>();
   const collector = new KeyCollector();
+  const index = new OverrideIndex();
+  const copies = { count: 0, nameLength: 0 };
   for (const document of documents) {
     const problem = problemOfCondition(document);
     if (problem !== undefined) {
@@ -55,33 +60,36 @@ export function joinDocuments(documents: readonly FileDocument[], source: string
     // A document overrides the keys and whole lists of earlier documents. It does so in its own profiles, or in all
     // profiles if it has none.
     const documentKeys = [...document.entries.map(({ key }) => key), ...document.lists.keys()];
-    const replacedNames = new Set(documentKeys.map((key) => withoutIndex(withoutApp(key))));
-    const appliesTo = (key: string): boolean => documentApps.includes(app) || documentApps.includes(appOf(key));
-    for (const earlier of [collector.values, lists]) {
-      for (const key of earlier.keys()) {
-        if (replacedNames.has(withoutIndex(withoutApp(key))) && appliesTo(key)) earlier.delete(key);
-      }
+    const overriddenApps = documentApps.includes(app) ? undefined : documentApps;
+    for (const key of index.take(documentKeys, overriddenApps)) {
+      collector.values.delete(key);
+      lists.delete(key);
     }
+    const storedKeys = documentKeys.filter((key) => !PROFILE_KEY.test(key));
+    copies.count += storedKeys.length * (documentApps.length - 1);
+    copies.nameLength += lengthOf(storedKeys) * (documentApps.length - 1) + lengthOf(documentApps) * storedKeys.length;
+    if (copies.count > MAX_KEYS || copies.nameLength > MAX_NAMES_LENGTH) throw tooLargeError(source, TOO_MANY_COPIES);
+    const entries = document.entries.filter(({ key }) => !PROFILE_KEY.test(key));
+    const documentLists = [...document.lists].filter(([key]) => !PROFILE_KEY.test(key));
     for (const documentApp of documentApps) {
       apps.add(documentApp);
-      for (const entry of document.entries) {
-        if (PROFILE_KEY.test(entry.key)) continue;
-        collector.add({
-          ...entry,
-          key: documentApp + withoutApp(entry.key),
-          name: documentApp + withoutApp(entry.name),
-        });
+      for (const entry of entries) {
+        const key = documentApp + withoutApp(entry.key);
+        collector.add({ ...entry, key, name: documentApp + withoutApp(entry.name) });
+        index.add(key);
       }
-      for (const [key, length] of document.lists)
-        if (!PROFILE_KEY.test(key)) lists.set(documentApp + withoutApp(key), length);
+      for (const [list, length] of documentLists) {
+        const key = documentApp + withoutApp(list);
+        lists.set(key, length);
+        index.add(key);
+      }
     }
   }
   const keys = collector.finish();
   return { ...keys, warnings: [...skipped, ...keys.warnings], apps, lists };
 }
 
-const withoutIndex = (key: string): string => key.replace(/\[\d+\].*/, '');
-const withoutApp = (key: string): string => key.slice(key.indexOf('/'));
+const lengthOf = (texts: readonly string[]): number => texts.reduce((sum, { length }) => sum + length, 0);
 
 const invalidDocument = ({ line }: FileDocument, source: string, problem: string): ZkdError =>
   invalidFileError(source, [`line ${line}: the document that starts here ${problem}`]);

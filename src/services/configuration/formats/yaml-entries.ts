@@ -4,11 +4,14 @@ import { messageOf, ZkdError } from '../../../errors.js';
 import { invalidFileError } from '../../../runtime/text/yaml-problems.js';
 import { parseKey } from '../store/keys.js';
 import { appOf, entryOf, MAX_KEYS, MAX_MEGABYTES, type FileEntry, type FileValue } from './configuration-file.js';
+import { MAX_NAMES_LENGTH, NAMES_TOO_LONG, tooLargeError } from './size-limits.js';
 import type { FileDocument } from './spring-documents.js';
 import { MIB } from '../../../runtime/bytes.js';
 
 /** The value of `!secret`. */
 export const SECRET = Symbol('secret');
+
+export const TOO_MANY_KEYS = `it has more than ${MAX_KEYS} keys or ${MAX_MEGABYTES} MB of values after its aliases are expanded`;
 
 export interface FlattenContext {
   readonly yaml: typeof Yaml;
@@ -18,8 +21,8 @@ export interface FlattenContext {
   readonly isSpring: boolean;
   /** The warnings of all documents read so far. */
   readonly warnings: string[];
-  /** The number of keys and the size of the values in all documents read so far. */
-  readonly totals: { count: number; size: number };
+  /** The number of keys, the size of the values, and the other limited amounts in all documents read so far. */
+  readonly totals: { count: number; size: number; nameLength: number; copiedNodes: number };
 }
 
 export interface FlatDocument extends FileDocument {
@@ -70,12 +73,14 @@ export function flattenDocument(root: LocatedValue, context: FlattenContext): Fl
       problems.push(`line ${line}: ${messageOf(error)}`);
     }
   };
-  const exceedsLimits = (): boolean => totals.count > MAX_KEYS || totals.size > MAX_MEGABYTES * MIB;
+  const exceedsLimits = (): boolean =>
+    totals.count > MAX_KEYS || totals.size > MAX_MEGABYTES * MIB || totals.nameLength > MAX_NAMES_LENGTH;
   const applications: [string, LocatedValue][] = app === undefined ? membersOf(root, context) : [[app, root]];
   for (const [name, application] of applications) {
     recordProblem(application.line, () => {
       for (const leaf of leavesOf(application, name, context)) {
         totals.count += 1;
+        totals.nameLength += leaf.path.length;
         totals.size += typeof leaf.value === 'number' ? 0 : (leaf.value?.length ?? 0);
         if (exceedsLimits()) return;
         recordProblem(leaf.line, () => add(leaf));
@@ -83,10 +88,8 @@ export function flattenDocument(root: LocatedValue, context: FlattenContext): Fl
       if (application.value instanceof Map && application.value.size === 0) apps.add(appOf(parseKey(name)));
     });
   }
-  if (exceedsLimits())
-    throw invalidFileError(source, [
-      `it has more than ${MAX_KEYS} keys or ${MAX_MEGABYTES} MB of values after its aliases are expanded`,
-    ]);
+  if (totals.nameLength > MAX_NAMES_LENGTH) throw tooLargeError(source, NAMES_TOO_LONG);
+  if (exceedsLimits()) throw invalidFileError(source, [TOO_MANY_KEYS]);
   if (problems.length > 0) throw invalidFileError(source, problems);
   return { line: root.line, apps, entries, lists };
 }
