@@ -25,11 +25,11 @@ export const CLICKHOUSE: Application<never> = {
     after: 'before you resume them',
   },
   undo: {
-    bookkeeping: /\/(?:block_numbers(?:\/.+)?|log\/log-\d{10}|replicas\/[^/]+\/(?:log_pointer|(?:parts|queue)\/.+))$/,
+    bookkeeping: /\/(?:block_numbers(?:\/.+)?|log\/log-\d{10}|replicas\/[^/]+\/(?:log_pointer|(?:parts|queue)\/.+))$/s,
     losses: [],
     followUps: [
       {
-        path: /\/(?:block_numbers|log\/log-\d{10}|replicas\/.+)$/,
+        path: /\/(?:block_numbers|log\/log-\d{10}|replicas\/.+)$/s,
         after: ['created', 'acl'],
         list: (_, { root }) => [`Run SYSTEM RESTART REPLICA on every replica of ${table('', root)}.`],
       },

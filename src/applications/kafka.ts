@@ -57,7 +57,7 @@ async function listElection(site: Site): Promise<Suggestion[]> {
 
 const UNDO: UndoRules = {
   bookkeeping:
-    /\/(?:brokers\/(?:ids|topics)|admin\/delete_topics|isr_change_notification)(?:\/.+)?$|\/(?:controller_epoch|latest_producer_id_block)$/,
+    /\/(?:brokers\/(?:ids|topics)|admin\/delete_topics|isr_change_notification)(?:\/.+)?$|\/(?:controller_epoch|latest_producer_id_block)$/s,
   // The version is the partition epoch. Running brokers ignore a state with a lower one than they know.
   versionedZnode: /\/brokers\/topics\/[^/]+\/partitions\/\d+\/state$/,
   // The controller would create the states of the remaining partitions, with the leader epoch 0.
@@ -90,7 +90,7 @@ const UNDO: UndoRules = {
       list: listChangeNotes,
     },
     {
-      path: /\/brokers\/topics\/([^/]+)(?:\/.+)?$/,
+      path: /\/brokers\/topics\/([^/]+)(?:\/.+)?$/s,
       after: ['created', 'data', 'removed', 'acl', 'version'],
       list: listTopicSteps,
     },
@@ -100,7 +100,7 @@ const UNDO: UndoRules = {
       list: () => ['Restart the brokers one at a time, because they may have lost their registration and watches.'],
     },
     {
-      path: /\/kafka-acl(?:-extended)?\/.+$/,
+      path: /\/kafka-acl(?:-extended)?\/.+$/s,
       after: ['created', 'data', 'removed'],
       list: () => ["Brokers read Kafka's restored ACLs only when they start, so restart them one at a time."],
     },

@@ -70,7 +70,7 @@ async function listReloads(configsets: readonly string[], site: Site): Promise<S
 
 const UNDO: UndoRules = {
   bookkeeping:
-    /\/(?:overseer|overseer_elect|live_nodes|collections\/[^/]+\/(?:state\.json|terms|leaders|leader_elect))(?:\/.+)?$/,
+    /\/(?:overseer|overseer_elect|live_nodes|collections\/[^/]+\/(?:state\.json|terms|leaders|leader_elect))(?:\/.+)?$/s,
   losses: [
     {
       path: /\/collections\/([^/]+)\/state\.json$/,
@@ -80,7 +80,7 @@ const UNDO: UndoRules = {
         `Each Solr node that saw the znodes disappear has deleted the documents of ${collections}. No undo brings them back`,
     },
     {
-      path: /\/configs\/([^/]+)\/.+$/,
+      path: /\/configs\/([^/]+)\/.+$/s,
       subject: namedSubject('configset'),
       applies: ({ kinds }) => kinds.includes('data'),
       describe: (configsets) =>
@@ -93,7 +93,7 @@ const UNDO: UndoRules = {
       after: ['created', 'acl'],
       list: () => ['Restart the Solr nodes one at a time, because the overseer stops at its first error.'],
     },
-    { path: /\/configs\/([^/]+)\/.+$/, after: ['created', 'data', 'removed'], list: listReloads },
+    { path: /\/configs\/([^/]+)\/.+$/s, after: ['created', 'data', 'removed'], list: listReloads },
   ],
 };
 

@@ -100,7 +100,7 @@ function parseMessage(error: ParseError): string {
     .replace(/^The following errors? occurred:\s*/, '')
     .replace(/^Nonexistent flag/, 'Unknown flag')
     .replaceAll('Missing required flag ', 'Missing required flag --')
-    .replace(/(--[\w-]+)(?:=.*?)? cannot also be provided when using/g, '$1 cannot be used with')
+    .replace(/^([^\S\n]*--[\w-]+)(?:=.*?)? cannot also be provided when using/gm, '$1 cannot be used with')
     .split('\n')
     .map((line) => line.trim().replace(/\s+/g, ' '));
   // A line that ends with a colon continues on the next one.

@@ -72,7 +72,7 @@ export async function findCredentials(
 }
 
 /** Returns the host in a key of `auths`. Old versions of docker stored complete URLs there. */
-const hostOf = (key: string): string => key.replace(/^https?:\/\//, '').replace(/\/.*$/, '');
+const hostOf = (key: string): string => key.replace(/^https?:\/\//, '').replace(/\/.*/s, '');
 
 function storedCredentials(auths: unknown, key: string): RegistryCredentials | null {
   if (typeof auths !== 'object' || auths === null) return null;

@@ -38,7 +38,7 @@ export function parseConnectString(text: string): ConnectTarget {
 function withOneChroot(text: string): string {
   const parts = text.split(',').map((part) => part.trim());
   const isHost = (part: string): boolean => /^(\[[^\]]+\]|[^:/[\]\s]+):\d+(\/|$)/.test(part);
-  const chrootOf = (part: string): string => /\/.*$/.exec(part)?.[0] ?? '';
+  const chrootOf = (part: string): string => /\/.*/s.exec(part)?.[0] ?? '';
   const chroots = new Set(parts.map(chrootOf));
   // A chroot may contain a comma, as in `a:1/x,y`. So a part without a port counts as a host only if it repeats the
   // chroot.

@@ -25,7 +25,7 @@ export interface ClientConnection {
 /**
  * Matches a line of `cons`. Java may print a host name before the address. Keeper omits the `[1]` after the address.
  */
-const CONNECTION_LINE = /^\s*(?:[^\s/]*\/)?(\S+?)(?:\[[\da-f]+\])?\((.*)\)\s*$/;
+const CONNECTION_LINE = /^\s*(?:[^\s/]*\/)?([^\s(]+?)(?:\[[\da-f]+\])?\((.*)\)\s*$/;
 /** The id that Keeper lists for a connection without a session: -1. */
 const KEEPER_NO_SESSION = '0xffffffffffffffff';
 

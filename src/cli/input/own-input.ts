@@ -57,7 +57,7 @@ function isOwnPipe(pipe: string): boolean {
 }
 
 function readProcess(pid: number): { readonly pid: number; readonly name: string; readonly parentPid: number } {
-  const [, name = '', parentPid] = /\((.*)\) \S (\d+)/s.exec(readFileSync(`/proc/${pid}/stat`, 'utf8')) ?? [];
+  const [, name = '', parentPid] = /^\d+ \((.*)\) \S (\d+)/s.exec(readFileSync(`/proc/${pid}/stat`, 'utf8')) ?? [];
   return { pid, name, parentPid: Number(parentPid) };
 }
 

@@ -10,7 +10,7 @@ import { asLine, asMessage, markColourCodes } from './style.js';
  * Matches a word and the spaces before it. Spaces inside shell quotes count as part of the word, because padding there
  * would change the quoted value. So does the space between a number and its unit.
  */
-const WORD = /( *)((?:\\\S|(?<!\w)'[^']*'|(?<=\d) (?=(?:ms|s|min|h|[kKMGT]i?B|%)(?!\w))|[^ ])+)/g;
+const WORD = /( *)((?:\\\S|(?<!\w)'[^']*'|(?<=\d) (?=(?:ms|s|min|h|[kKMGT]i?B|%)(?!\w))|[^ ])+)/gy;
 const DEFAULT_INDENT = 2;
 
 interface Word {

@@ -76,19 +76,20 @@ export function findLoggingProblem(path: string, content: Buffer): string | unde
 
 const resolveVariables = (value: string, variable: LoggingConfiguration['variable']): string =>
   value.replaceAll(
-    /\$\{([^}:]+)(?::-([^}]*))?\}/g,
+    /\$\{([^}:]{1,200})(?::-([^}]{0,200}))?\}/g,
     (_, name: string, fallback?: string) => variable(name) ?? fallback ?? '',
   );
 
 function readLogback(xml: string): LoggingConfiguration {
-  const text = xml.replaceAll(/<!--.*?-->/gs, '');
-  const tags = (name: string): string[] => text.match(new RegExp(`<${name}\\b[^>]*>`, 'g')) ?? [];
+  const text = xml.replaceAll(/<!--.*?(?:-->|$)/gs, '');
+  const tags = (name: string): string[] => text.match(new RegExp(`<${name}\\b[^<>]*>`, 'g')) ?? [];
   const findTag = (tag: string, name: string): string | undefined =>
     tags(tag).find((candidate) => attributeOf(candidate, 'name') === name);
   const loggers = [...ELECTION_LOGGERS.map((name) => findTag('logger', name)), ...tags('root')];
   const level = loggers.map((tag) => attributeOf(tag, 'level')).find(Boolean);
-  const consoleAppender = /ConsoleAppender.*?<\/appender>/s.exec(text)?.[0] ?? '';
-  const threshold = /ThresholdFilter.*?<level>\s*(.*?)\s*<\/level>/s.exec(consoleAppender)?.[1];
+  const consoleAppender = /ConsoleAppender.*?(?:<\/appender>|$)/s.exec(text)?.[0] ?? '';
+  const filter = /ThresholdFilter.*/s.exec(consoleAppender)?.[0] ?? '';
+  const threshold = /<level>([^<]*)<\/level>/.exec(filter)?.[1]?.trim();
   return {
     hasConsole: text.includes('ConsoleAppender') || tags('include').length > 0,
     levels: [level, threshold],

@@ -158,7 +158,7 @@ export function formatZooCfg(settings: ServerSettings, members: readonly Desired
  */
 export function parseProperties(text: string): ReadonlyMap<string, string> {
   const entries = text.split(/\r?\n/).flatMap((line) => {
-    const match = /^\s*([^#!\s=:][^\s=:]*)\s*[=:]\s*(.*?)\s*$/.exec(line);
+    const match = /^([^#!\s=:][^\s=:]*)\s*[=:]\s*(?!\s)(.*)$/.exec(line.trim());
     return match ? [[match[1] ?? '', unescape(match[2] ?? '')] as const] : [];
   });
   return new Map(entries);

@@ -23,7 +23,7 @@ export function imageVersion(image: ImageSummary | undefined): string | null {
 
 /** Reads the version from the tag of an image's name. */
 export const versionOfTag = (reference: string): string | null =>
-  /:(\d+\.\d+(?:\.\d+)?)[^:@]*$/.exec(reference)?.[1] ?? null;
+  /:(\d+\.\d+(?:\.\d+)?)(?!\d)[^:@]*$/.exec(reference)?.[1] ?? null;
 
 const minorOf = (version: string): string => version.split('.').slice(0, 2).join('.');
 

@@ -19,7 +19,7 @@ const DECIMAL_INTEGER = /^[+-]?\d+$/;
 const HEXADECIMAL_INTEGER = /^([+-]?)(?:0x|#)([\da-f]+)$/i;
 /** A number below 8 is the same in octal. */
 const OCTAL_INTEGER = /^[+-]?0+([89]|[1-9]\d+)$/;
-const JAVA_DOUBLE = /^([+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)[df]?$/i;
+const JAVA_DOUBLE = /^([+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?)[df]?$/i;
 const REPLACED = 'has a value that ZooKeeper replaces with its default';
 
 /** Returns how the server misreads a value, or undefined if the value has the effect that it suggests. */
@@ -39,7 +39,7 @@ export function findMisreading(syntax: Syntax, value: string): Misreading | unde
 }
 
 /** Removes quotes and a trailing comment, both of which the server takes for a part of the value. */
-const withoutDecoration = (value: string): string => value.replace(/\s+#.*/, '').replace(/^(["'])(.*)\1$/, '$2');
+const withoutDecoration = (value: string): string => value.replace(/(?<!\s)\s+#.*/, '').replace(/^(["'])(.*)\1$/, '$2');
 
 function guessState(value: string): 'on' | 'off' | undefined {
   const word = withoutDecoration(value);

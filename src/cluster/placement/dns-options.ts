@@ -24,7 +24,7 @@ async function checkNameServers(engine: Engine, record: EnsembleRecord): Promise
   if (await engine.keepsLoopbackNameServers()) return true;
   const text = await readResolvConf(engine, record).catch(ignoreError('Members also work without DNS options'));
   if (text === undefined) return false;
-  const nameServers = Array.from(text.matchAll(/^\s*nameserver\s+(\S+)/gm), ([, address = '']) => address);
+  const nameServers = Array.from(text.matchAll(/^[ \t]*nameserver\s+(\S+)/gm), ([, address = '']) => address);
   return !nameServers.some(isLoopback);
 }
 

@@ -114,4 +114,4 @@ export async function imageForHosts(engine: Engine, image: ImageChoice): Promise
 
 /** Removes the tag, the digest and Docker Hub's prefix, which the engine does not show. */
 const repositoryOf = (reference: string): string =>
-  reference.replace(/(?::[\w.-]+)?(?:@.*)?$/, '').replace(/^(?:docker\.io\/)?(?:library\/)?/, '');
+  reference.replace(/(?::[\w.-]+)?(?:@.*)?$/s, '').replace(/^(?:docker\.io\/)?(?:library\/)?/, '');

@@ -96,7 +96,7 @@ async function removeContainer(
     await docker.getContainer(id).remove(query);
   } catch (error) {
     if (isApiError(error, /no such container/i)) return;
-    if (!isApiError(error, /removal .* is already in progress/i)) throw error;
+    if (!isApiError(error, /removal .{0,500} is already in progress/i)) throw error;
     const container = await findContainer(link, id);
     if (!container) return;
     const isRemoved = await waitUntil(async () => !(await findContainer(link, container.id)), REMOVAL_WAIT);

@@ -30,7 +30,7 @@ export const networkCalls = (link: DockerLink): NetworkCalls => ({
     link.execute(
       `remove network "${id}"`,
       (docker) => docker.getNetwork(id).remove(),
-      /network .* not found|no such network/i,
+      /network .{0,500} not found|no such network/i,
     ),
 
   connectNetwork: (id, Container, aliases) =>

@@ -49,7 +49,9 @@ export function assign(name: string, value: string | readonly string[]): string 
 export function checkMounts(server: SurveyedServer, survey: Survey, mounts: readonly Mount[]): string[] {
   const innermostFirst = mounts.toSorted((a, b) => b.path.length - a.path.length);
   for (const folder of foldersOf(server, survey)) {
-    const mount = innermostFirst.find(({ path }) => `${folder}/version-2/`.startsWith(path.replace(/\/*$/, '/')));
+    const mount = innermostFirst.find(({ path }) =>
+      `${folder}/version-2/`.startsWith(path.replace(/(?<!\/)\/*$/, '/')),
+    );
     if (mount?.obstacle) throw manualRecoveryError(`${folder} of ${server.name} is on ${mount.obstacle}`);
     const device = server.copy?.disks?.find((disk) => posix.resolve(disk.folder) === folder)?.device;
     if (device === 'tmpfs') throw manualRecoveryError(`${folder} of ${server.name} is in memory, so a stop erases it`);

@@ -1,7 +1,7 @@
 /** Keeps the modules that the user preloads with NODE_OPTIONS out of zkd's helpers. Pure. */
 
 /** A word of NODE_OPTIONS. Node splits at spaces outside double quotes, and knows escapes only inside them. */
-const WORD = /(?:[^ "]|"(?:[^"\\]|\\.)*")+/gs;
+const WORD = /(?:[^ "]|"(?:[^"\\]|\\.)*"?)+/gs;
 const PRELOAD_OPTION = /^(?:-r|--require|--import|--loader|--experimental[-_]loader)(?:=|$)/;
 
 /**

@@ -29,13 +29,13 @@ const PATTERNS = [
   // `digest:user:password` and its relatives, but not the ACL entry `sasl:user:cdrwa` or an image's digest.
   String.raw`(?:digest|(?:sasl|auth)(?!:[^\s:]{0,256}:${PERMISSIONS}))['"]*:['"]*(?<prefix>(?!/)[^\s:,]{0,256}(?<!@sha256):)${NO_HASH}${PASSWORD}`,
   // `user:password` after a command, a flag or a variable for credentials.
-  String.raw`(?:\bdigest|\baddauth(?:\s+\S+)?|[-_]auth(?:[-_]file)?(?<=\s-\S+|ZKD_\w+))['"]*[=\s]+['"]*${NO_SCHEME}${USER}${PASSWORD}`,
+  String.raw`(?:\bdigest|\baddauth(?:\s+\S+)?|[-_]auth(?:[-_]file)?(?<=\s-\S{1,256}|ZKD_\w{1,256}))['"]*[=\s]+['"]*${NO_SCHEME}${USER}${PASSWORD}`,
   // An ACL entry with a password, even if its scheme is misspelt.
   String.raw`(?<![\w:])(?!ip:)[a-z]+:${USER}${NO_HASH}(?=[^\s,]{1,256}:${PERMISSIONS})${PASSWORD}`,
   // An ACL entry that starts with a user and a password, because its scheme is missing. A volume has a path there.
   String.raw`${VALUE_START}${NO_SCHEME}${USER}${NO_HASH}(?!/|anyone:)(?=[^\s:,]{1,256}:${PERMISSIONS})${PASSWORD}`,
   // Only a user and a password where an ACL entry is expected, but not a flag's `host:port`.
-  String.raw`(?:\b(?:setAcl|acl\s+set)\s.*?\s(?!(?<=\s-\S+\s)[^\s:]+:\d)|--acl[=\s]\s*)['"]?${NO_SCHEME}${USER}(?=[^\s:,/][^\s:,]*(?:[\s,]|$))${PASSWORD}`,
+  String.raw`(?:\b(?:setAcl|acl\s+set)\s.{0,8192}?\s(?!(?<=\s-\S+\s)[^\s:]+:\d)|--acl[=\s]\s*)['"]?${NO_SCHEME}${USER}(?=[^\s:,/][^\s:,]*(?:[\s,]|$))${PASSWORD}`,
   // `user:password@host`, but not `ssh://user@host`, `host:22,user@host`, `image:tag@sha256:...` or a part of a path.
   String.raw`(?:${VALUE_START}|://)${NO_SCHEME}${USER}(?!/|\d+[,/])(?<secret>\S{1,256})@(?!sha256:)`,
   String.raw`(?<prefix>https?://)(?<secret>[^\s:/@]{1,256})@`,

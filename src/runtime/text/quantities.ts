@@ -38,7 +38,7 @@ export function parseLifetimeMs(input: string, label: string): number {
 
 /** Adds up the parts of a duration, in milliseconds. Returns 0 if the text is not a duration. */
 export function sumMs(text: string): number {
-  const parts = DURATION.test(text) ? text.matchAll(/([\d.]+)\s*([a-z]+)/g) : [];
+  const parts = DURATION.test(text) ? text.matchAll(/(?<![\d.])([\d.]+)\s*([a-z]+)/g) : [];
   const amountsMs = Array.from(parts, ([, amount, unit = '']) => Number(amount) * (DURATION_UNITS_MS[unit] ?? 0));
   return Math.round(amountsMs.reduce((sum, part) => sum + part, 0));
 }

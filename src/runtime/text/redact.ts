@@ -35,8 +35,11 @@ export const matchValuesAfter = (prefix: string): RegExp[] => [
   new RegExp(String.raw`(?=[^\s,;])(?<=${prefix})(?!${QUOTED_VALUE})[^\s,;]+`, 'gi'),
 ];
 
-/** Matches what precedes the value of `name=value` or `name: value`, such as a JVM flag or a user of a JAAS file. */
-const ASSIGNMENT = String.raw`(?:${SECRET_KEY.source}|superDigest|\buser_(?=\w+="))[\w.-]*["']?\s*[=:]\s*`;
+/**
+ * Matches what precedes the value of `name=value` or `name: value`, such as a JVM flag or a user of a JAAS file. It is
+ * matched backwards, so a lookahead after `user_` would read the rest of the name from each of its characters.
+ */
+const ASSIGNMENT = String.raw`(?:${SECRET_KEY.source}|superDigest|(?=\buser_\w+=")user_)[\w.-]*["']?\s*[=:]\s*`;
 
 /** The password in `scheme://user:password@host`. The user may be empty, as in the URLs of Redis. */
 const URL_PASSWORD = /(?<=:\/\/[^\s:/@]{0,200}:)[^\s/@]+(?=@)/g;

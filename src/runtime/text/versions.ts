@@ -1,6 +1,6 @@
 /** Compares version numbers, such as those of ZooKeeper's releases. Pure. */
 
-export const LEADING_NUMBERS = /(\d+)\.(\d+)(?:\.(\d+))?/;
+export const LEADING_NUMBERS = /(?<!\d)(\d+)\.(\d+)(?:\.(\d+))?/;
 
 export const partsOf = (version: string): number[] =>
   (LEADING_NUMBERS.exec(version) ?? [])

@@ -11,7 +11,7 @@ export interface LoggedStart {
 const TIMEOUT_MS = 3000;
 const START_LINES = [
   /(?:Reading configuration from|^Using config): (?<configFile>[^\s"]+)/,
-  /Created server with .* data(?:Log)?dir (?<dataLogDir>\S+)\/version-2 snapdir (?<dataDir>\S+)\/version-2/,
+  /Created server with .{0,500} data(?:Log)?dir (?<dataLogDir>\S+)\/version-2 snapdir (?<dataDir>\S+)\/version-2/,
   /binding to port \S*:(?<clientPort>\d+)/,
 ];
 

@@ -9,9 +9,9 @@ export const DEFAULT_CLIENT_PORT = 2181;
 
 /** The commands that start a server, in any image. */
 const LAUNCHERS = [
-  /zkServer\.sh .*\bstart/,
+  /zkServer\.sh .{0,1000}\bstart/,
   /zookeeper-server-start/,
-  /zookeeper\.server\.[\w.]*Main\b/,
+  /zookeeper\.server\.[\w.]{0,100}Main\b/,
   /\bpulsar zookeeper\b/,
   /\bstart-zk\.sh/,
   /(?:^| )StartZookeeper\b/,
@@ -21,9 +21,9 @@ const KEEPER_COMMAND = /(?:^|bin\/)clickhouse[- ]keeper(?: |$)/;
 const OTHER_SERVERS = [KEEPER_COMMAND, / -DzkRun(?!=false)/, / -Dsolr\.zookeeper\.server\.enabled=true/];
 const KEEPER_PORT = 9181;
 /** A standalone server takes a port and a folder instead of a file. */
-const PORT_AND_FOLDER = /zookeeper\.server\.[\w.]*Main (\d+) ['"]?([^\s'";]+)/;
+const PORT_AND_FOLDER = /zookeeper\.server\.[\w.]{0,100}Main (\d+) ['"]?([^\s'";]+)/;
 /** The images of Confluent and Debezium start each of their programs with the same command. */
-const VENDOR_LAUNCHER = /\/etc\/confluent\/docker\/(?:run|launch)\b|^\S*entrypoint\S* start$/;
+const VENDOR_LAUNCHER = /\/etc\/confluent\/docker\/(?:run|launch)\b|^(?=\S*entrypoint)\S* start$/;
 const BITNAMI_LAUNCHER = /(?:^| |\/zookeeper)\/run\.sh\b/;
 const CONFIG_ARGUMENT = /\s['"]?([^\s'"=]+\.(?:cfg|properties|conf))\b/;
 /** The other ways to name a configuration, which only the running process shows. */
@@ -57,7 +57,7 @@ export function startsKeeper(container: ContainerDetails): boolean {
   const line = commandLineOf(container);
   if (KEEPER_COMMAND.test(line) || KEEPER_COMMAND.test(command.join(' '))) return true;
   const hasPort = /keeper|clickhouse/.test(image) && declaredPorts.some(({ port }) => port === KEEPER_PORT);
-  return (hasPort || image.includes('clickhouse-keeper')) && /^\S*entrypoint\S*(?: --.*)?$/.test(line);
+  return (hasPort || image.includes('clickhouse-keeper')) && /^(?=\S*entrypoint)\S*(?: --.*)?$/.test(line);
 }
 
 /** Whether a container starts a server that is part of another program. */

@@ -52,7 +52,7 @@ export const SERVER =
 const SESSION = /[Ss]ession(?: ?id)?(?: =|:)? (0x[0-9a-f]{2,})/;
 const TIMEOUT = /negotiated timeout = (\d+)/;
 /** Matches what Hadoop, HBase and Solr log after a pause of their own process. */
-const PAUSE = /(?:We slept |Detected pause in JVM or host machine.*approximately )(\d+) ?ms/;
+const PAUSE = /(?:We slept |Detected pause in JVM or host machine.{0,500}approximately )(\d+) ?ms/;
 
 /** The default of kazoo, which does not log its timeout. */
 const DEFAULT_TIMEOUT_MS = 10_000;

@@ -10,7 +10,7 @@ export type AdminCommand = (command: string) => Promise<string>;
 
 /** Parses a response. Long integers are read as strings, because session ids do not fit into a number. */
 function parse(text: string): Fields {
-  const withQuotedIds = text.replace(/"(?:[^"\\]|\\.)*"|(?<![\d.])-?\d{15,}(?![\d.eE])/g, (token) =>
+  const withQuotedIds = text.replace(/"(?:[^"\\]|\\.)*"?|(?<![\d.])-?\d{15,}(?![\d.eE])/g, (token) =>
     token.startsWith('"') ? token : `"${token}"`,
   );
   const { error, command, ...fields } = JSON.parse(withQuotedIds) as Fields;

@@ -18,7 +18,7 @@ import {
 import type { ContainerServer, ReadOptions } from './container-server.js';
 import { withSocketPort } from './socket-port.js';
 
-const PEER = /[\w.-]+:\d+(?=:\d+)/g;
+const PEER = /(?<![\w.-])[\w.-]+:\d+(?=:\d+)/g;
 
 /** Reads a container that is known to be a server. */
 export async function readServer(

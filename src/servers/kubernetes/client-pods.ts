@@ -81,7 +81,7 @@ function parsePod(line: string): [string, PodAtAddress][] {
 }
 
 /** Shortens a pod's name to a DNS label, as the kubelet does. */
-const toHostname = (name: string): string => name.slice(0, 63).replace(/[-.]+$/, '');
+const toHostname = (name: string): string => name.slice(0, 63).replace(/(?<![-.])[-.]+$/, '');
 
 /** Java writes an IPv6 address in full, and Kubernetes shortens it. */
 function canonical(address: string): string {

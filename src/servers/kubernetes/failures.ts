@@ -14,7 +14,7 @@ export interface KubectlExit {
 
 const COMMAND_NOT_FOUND = 127;
 const FORBIDDEN = /cannot (?<verb>[a-z]+) resource \\?"(?<resource>[\w/]+)\\?"/;
-const MISSING_OBJECT = /\b(?<resource>[a-z]+)(?:\.[\w.]+)? "(?<name>[^"]+)" not found/;
+const MISSING_OBJECT = /\b(?<resource>[a-z]+)(?:\.[\w.]{1,253})? "(?<name>[^"]+)" not found/;
 const MISSING_CONTEXT = /context "[^"]*" does not exist|context was not found for specified context/;
 const UNAUTHORIZED = /must be logged in|\(Unauthorized\)/;
 const LOGIN_FAILED = /getting credentials/;
@@ -23,7 +23,7 @@ const NOT_RUNNING = new RegExp(
   [
     'pod is not running',
     'container not found',
-    'container .* is not running',
+    'container .{0,500} is not running',
     'is not in running state',
     'in a completed pod',
     'does not have a host assigned',

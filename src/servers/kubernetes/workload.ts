@@ -30,14 +30,14 @@ export function findPodOfHost({ pods }: Workload, host: string): ServerPod | und
   // The domain after "svc" differs between clusters.
   const prefix = `${host}.`.replace(/\.svc\..*/, '.svc.');
   const isNamed = ({ name, dnsName = '' }: ServerPod): boolean => name === host || dnsName.startsWith(prefix);
-  const ordinal = /^[^.]+?(\d+)(\.|$)/.exec(host)?.[1];
+  const ordinal = /^[^.]*[^.\d](\d+)(\.|$)/.exec(host)?.[1];
   return pods.find(isNamed) ?? pods.flatMap((pod) => withOrdinal(pod, ordinal) ?? []).find(isNamed);
 }
 
 /** Returns the pod that is like this one, but has another number. */
 function withOrdinal(pod: ServerPod, ordinal: string | undefined): ServerPod | undefined {
   if (ordinal === undefined) return undefined;
-  const name = pod.name.replace(/\d+$/, ordinal);
+  const name = pod.name.replace(/(?<!\d)\d+$/, ordinal);
   const dnsName = pod.dnsName?.startsWith(`${pod.name}.`) ? pod.dnsName.replace(pod.name, name) : undefined;
   return { ...pod, name, dnsName };
 }

@@ -27,10 +27,10 @@ const WORD = /[A-Za-z][\w.$-]+/g;
 const DATE_AND_TIME = /(\d{4})[-/.](\d\d)[-/.](\d\d)([T ]\d\d:\d\d:\d\d(?:[.,]\d{1,9})?(?:Z|[+-]\d\d:?\d\d)?)/;
 
 /** Matches a Java class with its package, or one of kazoo's loggers. An exception's name belongs to the message. */
-const QUALIFIED_LOGGER = String.raw`(?:[a-z]\w*\.)+[A-Z][\w$]*(?<!Exception|Error)\b|kazoo(?:\.\w+)+`;
+const QUALIFIED_LOGGER = String.raw`(?:[a-z]\w{0,63}\.){1,15}[A-Z][\w$]*(?<!Exception|Error)\b|kazoo(?:\.\w+)+`;
 const SIMPLE_LOGGER = String.raw`[A-Z][\w$]+(?<!Exception|Error)(?=[:@]\d| +- )|(?:[A-Z][a-z]+){2,}(?<!Exception|Error)(?=: )`;
 const ANY_QUALIFIED_LOGGER = new RegExp(QUALIFIED_LOGGER);
-const LOGGER_IN_BRACKETS = /([A-Z][\w$]+)[@:]\d+\]/;
+const LOGGER_IN_BRACKETS = /([A-Z][\w$]{1,200})[@:]\d+\]/;
 
 /** Matches one field between the level and the message. */
 const FIELD = new RegExp(

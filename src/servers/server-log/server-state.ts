@@ -7,7 +7,8 @@ const SERVING_LINE =
   /Peer state changed: \w+ - broadcast|Learner received UPTODATE|Have quorum of supporters|Using checkIntervalMs=/;
 const SESSION_LINE = /Committing global session|Established session 0x/;
 const SYNC_LINE = /Getting a (?:diff|snapshot) from|Truncating log to get in sync/;
-const ELECTION_LINE = /(?<!set to) LOOKING(?: \(org\.apache\..*)?$|Notification time out|Peer state changed: looking/;
+const ELECTION_LINE =
+  /(?<!set to) LOOKING(?: \(org\.apache\..{0,500})?$|Notification time out|Peer state changed: looking/;
 const EXIT_LINE =
   /exiting abnormally|Exiting JVM with code|Severe unrecoverable error|^Exception in thread "main"|Could not create the Java Virtual Machine|# -XX:OnOutOfMemoryError="|insufficient memory for the Java/;
 

@@ -5,7 +5,7 @@ const SNAPSHOT_SYNC = /Getting a snapshot from leader (0x[\da-f]+)/;
 const SESSION_EXPIRY = / - Expiring session (0x[0-9a-f]+),/;
 const STACK_FRAME = /^\s+at \S+\(/;
 const PROBE_LINE =
-  /(?:ServerCnxn|FourLetterCommands)\b.*(?:Processing \w+ command from|The list of (?:known|enabled) four letter word commands)/;
+  /(?:ServerCnxn|FourLetterCommands)\b.{0,500}(?:Processing \w+ command from|The list of (?:known|enabled) four letter word commands)/;
 /** Matches blank lines, stack frames, and the banner of zkServer.sh. */
 const UNINFORMATIVE_LINE = /^\s*(?:$|at \S+\(|\.\.\. \d+ |ZooKeeper JMX enabled by default|Using config: )/;
 

@@ -10,7 +10,7 @@ const NEW_LEADERSHIP = 'LEADING - LEADER ELECTION TOOK';
 const UNLISTED_LEARNER = /Follower sid: (\d+) not in the current config/;
 const END_OF_CONNECTION = '* GOODBYE ';
 /** The name of a connection's thread has the learner's address and port. A log format may leave it out. */
-const THREAD = /LearnerHandler-[\w.-]*\/([\d.]+):\d+/;
+const THREAD = /LearnerHandler-[\w.-]{0,253}\/([\d.]+):\d+/;
 
 /** Returns the learners that were not in the leader's list when they connected, and have not disconnected since. */
 export function readUnlistedLearners(lines: Iterable<{ readonly line: string }>): UnlistedLearner[] {

@@ -55,7 +55,7 @@ export function respondToChallenge(
 }
 
 function parseDirectives(challenge: string): ReadonlyMap<string | undefined, string> {
-  const matches = challenge.matchAll(/([\w-]+)=(?:"((?:[^"\\]|\\.)*)"|([^",]*))/g);
+  const matches = challenge.matchAll(/(?<![\w-])([\w-]+)=(?:"((?:[^"\\]|\\.)*)"|([^",]*))/g);
   return new Map(Array.from(matches, ([, name, quoted, plain]) => [name, quoted ?? plain ?? '']));
 }
 

@@ -5,6 +5,7 @@ import { listSecrets, redactOutput } from '../../../src/runtime/text/application
 import { maskCredentials } from '../../../src/runtime/text/credentials.js';
 import { summarizeErrorOutput } from '../../../src/runtime/text/error-output.js';
 import { REDACTED, Redactor } from '../../../src/runtime/text/redact.js';
+import { isSuperlinear, repeat } from '../../support/growth/measure.js';
 
 type Redact = (text: string, known: readonly string[]) => string;
 
@@ -74,12 +75,9 @@ describe.each(Object.entries(REDACTORS))('the redaction of %s', (_name, redact) 
 
   it.each(['token', 'token=', 'token="', ' ', '=a:', ' a:b@', '@1.', 'Authorization:', 'Bearer ', '://a:', 'a.user_'])(
     'takes linear time for a line that repeats %j',
-    (part) => {
-      const line = part.repeat(200_000 / part.length);
-      const startedAt = performance.now();
-      redact(line, [part.repeat(8)]);
-      redact(line, []);
-      expect(performance.now() - startedAt).toBeLessThan(2000);
+    async (part) => {
+      const redactTwice = (line: string): string[] => [redact(line, [part.repeat(8)]), redact(line, [])];
+      expect(await isSuperlinear(redactTwice, repeat({ start: '', part, end: '' }))).toBe(false);
     },
   );
 });

@@ -105,7 +105,7 @@ export async function appSettings(
 /** Makes flags optional, and removes their variables and defaults, so that omitted settings stay unchanged. */
 function asChanges<Flags extends Record<string, { readonly summary?: string }>>(flags: Flags): Flags {
   const changed = Object.entries(flags).map(([name, flag]) => {
-    const summary = flag.summary?.replace(/ \(required\)| \[default: (?!the engine).*\]/, '');
+    const summary = flag.summary?.replace(/ \(required\)| \[default: (?!the engine).{0,500}\]/, '');
     return [name, { ...flag, summary, env: undefined, default: undefined, required: false }];
   });
   return Object.fromEntries(changed) as Flags;

@@ -234,7 +234,7 @@ function parseHealthCheck(flags: ContainerFlagValues): HealthCheck | undefined {
  * by a comma or by the end.
  */
 const isShellTest = (command: string): boolean =>
-  /^\[\[?\s/.test(command) && !/^\[\s+("(\\.|[^"\\])*"|'[^']*'|[^\s"']*)\s*(,|\]\s*$)/.test(command);
+  /^\[\[?\s/.test(command) && !/^\[\s+(?!\s)("(\\.|[^"\\])*"|'[^']*'|[^\s"']*)\s*(,|\]\s*$)/.test(command);
 
 function parseTest(command: string): NonNullable<ContainerSpec['healthCheck']>['test'] {
   if (command.trim() === '') throw invalidValue('Health check', command, 'a command');

@@ -5,8 +5,8 @@ import type { Invocation } from '../../input/invocation.js';
 import { DEFAULT_TIMEOUT } from '../target/session.js';
 
 /** flock reads its seconds with strtold(3), which accepts these two forms. */
-const DECIMAL = /^\s*\+?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
-const HEXADECIMAL = /^\s*\+?0x(?=\.?[\da-f])([\da-f]*)\.?([\da-f]*)(?:p([+-]?\d+))?$/i;
+const DECIMAL = /^\s*\+?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
+const HEXADECIMAL = /^\s*\+?0x(?=\.?[\da-f])([\da-f]*)(?![\da-f])\.?([\da-f]*)(?:p([+-]?\d+))?$/i;
 
 function readSeconds(input: string): number | undefined {
   if (DECIMAL.test(input)) return Number(input);

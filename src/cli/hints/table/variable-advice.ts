@@ -45,7 +45,7 @@ const EXPLANATIONS: readonly (readonly [RegExp, Explanation])[] = [
   [/^BITNAMI_\w+=/, omit("the members run none of Bitnami's scripts")],
   [/^ZOO_LOG4J_PROP=/, instead('use --log-level LEVEL')],
   [/^(KAFKA_HEAP_OPTS|ZK_SERVER_HEAP|ZOO_HEAP_SIZE)=/, instead('use --heap SIZE')],
-  [/^ZOO(KEEPER)?_\w*(TLS|SSL|SECURE|X509)\w*=/, instead('use --secure, which requires TLS with new certificates')],
+  [/^ZOO(KEEPER)?_(?=\w*=)\w*(TLS|SSL|SECURE|X509)/, instead('use --secure, which requires TLS with new certificates')],
   [
     /^(ALLOW_ANONYMOUS_LOGIN|ZOO(KEEPER)?_\w*(AUTH|SASL|USER|PASSWORD)\w*)=/,
     instead(`pass the logins in a JAAS file, with --volume and --java-options (see ${manualPage('ensembles.md')})`),

@@ -109,6 +109,6 @@ async function readLog(engine: Engine, { container, details }: ObservedMember): 
 
 async function checkFreeSpace(engine: Engine, id: string): Promise<boolean> {
   const { stdout } = await engine.exec(id, { command: ['df', '-Pk', '/data', '/datalog'] });
-  const freeKib = Array.from(stdout.toString().matchAll(/(\d+) +\d+% /g), ([, kib]) => Number(kib));
+  const freeKib = Array.from(stdout.toString().matchAll(/\b(\d+) +\d+% /g), ([, kib]) => Number(kib));
   return freeKib.length > 0 && freeKib.every((kib) => kib >= MIN_FREE_KIB);
 }

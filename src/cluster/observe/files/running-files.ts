@@ -36,7 +36,7 @@ const OPEN_FILE = /^l.w.* -> (\/data(?:log)?\/version-2\/\S+)( \(deleted\))?$/gm
 const LOG_MAGIC = 'ZKLG';
 
 /** Matches the first bytes of a log, or the last bytes of a snapshot. */
-const EXCERPT = /^==> \S+\/(\S+) <==\n(.{0,5}?)(?=\n==> )/gms;
+const EXCERPT = /^==> \S+\/([^\s/]+) <==\n(.{0,5}?)(?=\n==> )/gms;
 
 /** Lists the data files of a running member. Returns undefined if its container cannot run the script. */
 export async function listRunningFiles(

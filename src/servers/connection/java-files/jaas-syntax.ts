@@ -13,8 +13,8 @@ interface Token {
   readonly line: number;
 }
 
-/** Spaces, a comment, a string, a word, or any other character. */
-const TOKEN = /(\s+|\/\/.*|#.*|\/\*[^]*?\*\/)|"((?:[^"\\\n]|\\.)*)"|([\w$*.\u00a1-\uffff-]+)|[^]/gy;
+/** Spaces, a comment, a string, a word, the start of an unclosed string or comment, or any other character. */
+const TOKEN = /(\s+|\/\/.*|#.*|\/\*[^]*?\*\/)|"((?:[^"\\\n]|\\.)*)"|([\w$*.\u00a1-\uffff-]+)|("|\/\*)[^]*|[^]/gy;
 const CONTROL_FLAG = /^(required|requisite|sufficient|optional)$/i;
 const ESCAPES: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
 
@@ -29,9 +29,9 @@ const unescape = (text: string): string =>
 function tokenize(text: string, file: string): Token[] {
   const tokens: Token[] = [];
   let line = 1;
-  for (const { 0: match, 1: ignored, 2: quoted, 3: word, index } of text.matchAll(TOKEN)) {
-    if (match === '"') throw syntaxError(file, line, 'a closing quote is missing');
-    if (match === '/' && text[index + 1] === '*') throw syntaxError(file, line, 'a comment is not closed');
+  for (const { 0: match, 1: ignored, 2: quoted, 3: word, 4: unclosed } of text.matchAll(TOKEN)) {
+    if (unclosed === '"') throw syntaxError(file, line, 'a closing quote is missing');
+    if (unclosed === '/*') throw syntaxError(file, line, 'a comment is not closed');
     if (ignored !== undefined) line += match.split('\n').length - 1;
     else if (quoted !== undefined) tokens.push({ kind: 'string', text: unescape(quoted), line });
     else tokens.push({ kind: word === undefined ? 'symbol' : 'word', text: match, line });

@@ -7,7 +7,7 @@ import { appendOutput } from '../../../runtime/text/error-output.js';
 
 const LISTENING = /^Forwarding from 127\.0\.0\.1:(\d+) /m;
 /** kubectl logs this before it closes a connection that the pod has not accepted. */
-const FAILED_CONNECTION = /error occurred forwarding|error creating .*stream|lost connection to pod/;
+const FAILED_CONNECTION = /error occurred forwarding|error creating .{0,500}stream|lost connection to pod/;
 const REFUSED = /connection refused/i;
 /** The message of kubectl can arrive just after the end of the connection. */
 const REPORT_DELAY_MS = { afterData: 5, withoutData: 50 };

@@ -55,7 +55,7 @@ const PROBLEM_LEVELS = ['WARN', 'ERROR', 'FATAL'];
 const ERROR_WORDS =
   /\b(?:error|fatal|fail(?:ed|ure)|cannot|can't|could not|unable to|denied|not found|no such|not set|invalid|killed)\b/i;
 /** Matches a word that is probably a value: a number, an id, an address or a path. */
-const VALUE = /\S*[\d/]\S*/g;
+const VALUE = /(?<!\S)\S*[\d/]\S*/g;
 const MINUTE_MS = 60_000;
 /** A serving server has not recovered from a transient fault that it has logged in each of its last minutes. */
 const LASTING_MINUTES = [0, 1, 2];

@@ -37,7 +37,7 @@ const RECONFIG = /changes proposed in reconfig|Suggested leader: \d/;
 const CANNOT_CONNECT = String.raw`Cannot open (?:secure )?channel to (?<peer>\d+) .*\n.*`;
 const PEER_STOPPED = new RegExp(`${CANNOT_CONNECT}(?:Connection refused|UnknownHostException)`);
 /** The connection for votes ends only with the process, unlike that to the leader. */
-const PEER_CLOSED = /Connection broken for id (?<peer>\d+),.*\n.*(?:EOFException|Connection reset)/;
+const PEER_CLOSED = /Connection broken for id (?<peer>\d+),.{0,500}\n.{0,500}(?:EOFException|Connection reset)/;
 const PEER_UNREACHABLE = new RegExp(
   `${CANNOT_CONNECT}(?<error>No route to host|Network is unreachable|[Cc]onnect timed out)`,
 );

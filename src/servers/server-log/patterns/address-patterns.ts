@@ -19,7 +19,7 @@ const LISTEN_FAILED = String.raw`(?:Exception while listening(?: to address)?|Co
 export const ADDRESS_ROWS: readonly PatternRow[] = [
   {
     kind: 'port-in-use',
-    regex: /Unable to start AdminServer[^]*?, port (?<port>\d+)[^]*Address (?:already )?in use/,
+    regex: /^(?=[^]*Unable to start AdminServer[^]{0,1000}?, port (?<port>\d+))[^]*Address (?:already )?in use/,
     cause: ({ port }) => `${port ? `port ${port}` : 'the port'} of its AdminServer is already in use`,
     fix: () => ({
       general: withSettings(
@@ -46,7 +46,7 @@ export const ADDRESS_ROWS: readonly PatternRow[] = [
   },
   {
     kind: 'port-in-use',
-    regex: /exiting abnormally[^]*Address (?:already )?in use/,
+    regex: /^(?=[^]*exiting abnormally)[^]*Address (?:already )?in use/,
     context: /(?:binding|bound) to port \S*:(?<port>\d+)/,
     cause: ({ port }) => `${port ? `its client port ${port}` : 'one of its ports'} is already in use`,
     fix: () => ({

@@ -14,7 +14,7 @@ const hasAbortedStart = (lines: readonly string[]): boolean =>
 
 /** Returns whether the server failed on a truncated log header, which a crash or a full disk leaves in a new file. */
 const hasFailedOnLogHeader = (lines: readonly string[]): boolean =>
-  hasAbortedStart(lines) && /FileHeader\.deserialize\(.*\n.*FileTxnLog/.test(lines.join('\n'));
+  hasAbortedStart(lines) && /FileHeader\.deserialize\(.{0,500}\n.{0,500}FileTxnLog/.test(lines.join('\n'));
 
 /**
  * Returns the pattern for a kind of damage. By default, a match counts only if the server aborted its startup. The
@@ -55,7 +55,7 @@ export const DATA_ROWS: readonly PatternRow[] = [
   {
     ...damageRow(
       'epoch-files',
-      /The (current|accepted) epoch, \w+,? is|Found .* in \S+Epoch/,
+      /The (current|accepted) epoch, \w+,? is|Found .{0,500} in \S+Epoch/,
       'its epoch files do not match its transactions',
     ),
     templates: [

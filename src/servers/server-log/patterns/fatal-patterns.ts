@@ -185,7 +185,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     kind: 'permissions',
     // Match only data files, because a server keeps running if it cannot write others, such as its own log.
     regex:
-      /(?<path>\/\S*version-2[^\s:]*):? \(?(?:Permission denied|Operation not permitted)|IOException: Permission denied|AccessDeniedException/,
+      /(?<!\S)[^\s/]*(?<path>\/(?=\S*version-2)\S*[^\s:]):? \(?(?:Permission denied|Operation not permitted)|IOException: Permission denied|AccessDeniedException/,
     cause: ({ path }) => `it cannot write its data: permission denied${formatDetail(path)}`,
     fix: () => GRANT_WRITE_ACCESS,
   },
@@ -203,7 +203,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
   },
   {
     kind: 'read-only-disk',
-    regex: /(?:(?<path>\/\S*version-2[^\s:]*):? \(?|IOException: )Read-only file system/,
+    regex: /(?:(?<!\S)[^\s/]*(?<path>\/(?=\S*version-2)\S*[^\s:]):? \(?|IOException: )Read-only file system/,
     cause: ({ path }) => `it cannot write its data: the file system is read-only${formatDetail(path)}`,
     fix: () => ({ general: 'Mount the data disk read-write. The kernel log shows whether errors made it read-only' }),
     templates: [{ exceptions: [...systemErrors('Read-only file system')], isExternal: true }],
@@ -233,7 +233,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
   {
     kind: 'permissions',
     // The operating system may give any of the reasons above in another language.
-    regex: /FileNotFoundException: (?<detail>\S*version-2\S* \((?!No such file).*\))/,
+    regex: /FileNotFoundException: (?<detail>(?=\S*version-2)\S* \((?!No such file).{0,500}\))/,
     cause: ({ detail }) => `it cannot open a file in its data folder: ${detail}`,
     fix: () => ({
       general: 'Check that dataDir and dataLogDir have free space, and are writable for the user that runs the server',
@@ -345,7 +345,7 @@ const CONFIGURATION_ROWS: readonly PatternRow[] = [
   {
     kind: 'invalid-config',
     // In a chain of exceptions, the last one names the actual problem.
-    regex: /(?:Invalid (?:config|arguments), exiting|^(?=.*ConfigException: ))[^]*\b(?<root>[A-Z]\w+Exception: .*)/m,
+    regex: /^(?=[^]*(?:Invalid (?:config|arguments), exiting|ConfigException: ))[^]*\b(?<root>[A-Z]\w+Exception: .*)/,
     cause: ({ root }) => `its configuration is not valid${formatDetail(root)}`,
     fix: () => FIX_CONFIGURATION,
   },

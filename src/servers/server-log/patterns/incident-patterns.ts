@@ -64,21 +64,21 @@ const SERVER_ROWS: readonly PatternRow[] = [
   },
   {
     kind: 'jvm-pause',
-    regex: /Detected pause in JVM or host machine.*approximately (?<ms>\d+) ?ms/,
+    regex: /Detected pause in JVM or host machine.{0,500}approximately (?<ms>\d+) ?ms/,
     cause: ({ ms }) => `the JVM or its host paused for ${formatStall(ms)}`,
     fix: () => ({ general: 'Look for swapping, a CPU limit, or a heap that is too small' }),
     templates: [{ messages: ['Detected pause in JVM or host machine (eg GC): pause of approximately {} ms...'] }],
   },
   {
     kind: 'sync-timeout',
-    regex: /Exception when (?:following|observing) the leader.*\n.*Read timed out/,
+    regex: /Exception when (?:following|observing) the leader.{0,500}\n.{0,500}Read timed out/,
     cause: () => 'it left the quorum because the leader did not respond within syncLimit or initLimit',
     fix: () => RAISE_LIMITS,
   },
   {
     kind: 'sync-timeout',
     regex:
-      /(?:LearnerHandler-\S*?\/(?<follower>[\w.:]+?):\d+[:\]].*)?Unexpected exception (?:in LearnerHandler|causing shutdown while sock).*\n.*Read timed out|Closing connection to peer due to transaction timeout/,
+      /(?:LearnerHandler-[^\s/]{0,253}\/(?<follower>[\w.:]{1,253}?):\d+[:\]].{0,200})?Unexpected exception (?:in LearnerHandler|causing shutdown while sock).{0,500}\n.{0,500}Read timed out|Closing connection to peer due to transaction timeout/,
     cause: ({ follower }) =>
       `it dropped a follower${formatDetail(follower)} that did not respond within syncLimit or initLimit`,
     fix: () => RAISE_LIMITS,

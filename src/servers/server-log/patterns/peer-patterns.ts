@@ -46,7 +46,8 @@ const ROWS: readonly PatternRow[] = [
   },
   {
     kind: 'quorum-tls',
-    regex: /Failed to verify hostname.*\n.*Certificate for <(?<host>[^>]*)> doesn't match [^:]*: (?<names>.*)/,
+    regex:
+      /Failed to verify hostname.{0,500}\n.{0,500}Certificate for <(?<host>[^<>]*)> doesn't match [^:<]*: (?<names>.*)/,
     cause: ({ host, names }) => `it rejects the certificate of ${host}, which is valid only for ${names}`,
     fix: () => ({
       general:
@@ -74,7 +75,7 @@ const ROWS: readonly PatternRow[] = [
   {
     kind: 'unresolved-name',
     // Servers log this before 3.6.
-    regex: /Failed to resolve address: (?<name>\S+).*\n.*UnknownHostException/,
+    regex: /Failed to resolve address: (?<name>\S+)(?!\S).{0,500}\n.{0,500}UnknownHostException/,
     cause: ({ name }) => `the name ${name} in its server.N lines does not resolve`,
     fix: () => FIX_NAMES,
   },

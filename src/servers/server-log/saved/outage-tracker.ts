@@ -27,7 +27,7 @@ const MAX_ERROR_AGE_MS = 5000;
 
 const CLEAN_EXIT = /Exiting JVM with code 0|environment:/;
 const QUORUM_ERROR =
-  /SocketTimeoutException: Read timed out|due to transaction timeout|No space left on device|Disk quota exceeded|Read-only file system|version-2.*Permission denied|java\.lang\.OutOfMemoryError|Too many open files|is less than accepted epoch/;
+  /SocketTimeoutException: Read timed out|due to transaction timeout|No space left on device|Disk quota exceeded|Read-only file system|version-2.{0,500}Permission denied|java\.lang\.OutOfMemoryError|Too many open files|is less than accepted epoch/;
 /** This is the only sign of an election at log level WARN. */
 const DEPARTURE = /PeerState set to LOOKING/;
 const PEER_FAULT = /Cannot open (?:secure )?channel to/;

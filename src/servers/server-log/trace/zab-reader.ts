@@ -109,7 +109,7 @@ export class ZabReader {
         // Some layouts have no thread.
         const id = thread === '' ? undefined : this.#learners.get(thread);
         this.#learners.delete(thread);
-        const learner = /\/(.+:\d+)$/.exec(thread)?.[1] ?? address;
+        const learner = /^[^/]*\/(.+:\d+)$/.exec(thread)?.[1] ?? address;
         return { kind: 'lost', text: `lost ${id === undefined ? `the member at ${learner}` : `member ${id}`}` };
       },
     ],

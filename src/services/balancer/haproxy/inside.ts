@@ -123,7 +123,7 @@ async function runPerl(
 function scriptError(container: string, { exitCode, stdout, stderr }: ExecResult): ZkdError {
   const text = `${stderr.toString()}${stdout.toString()}`.trim();
   const details = { container, exitCode, words: text };
-  if (/perl.*(not found|no such file)/i.test(text)) {
+  if (/perl.{0,500}(not found|no such file)/i.test(text)) {
     return new ZkdError(
       'failure',
       `The image of container "${container}" does not contain Perl, which zkd needs to control HAProxy`,

@@ -25,7 +25,7 @@ export interface PemFile {
   readonly text: string;
 }
 
-const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[^]*?-----END \1-----/g;
+const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----(?:(?!-----BEGIN )[^])*?-----END \1-----/g;
 
 /**
  * Parses a certificate and its key, which may be in the same file. Throws `usage` for anything that HAProxy could not

@@ -59,7 +59,7 @@ export const formatCustomLines = (lines: readonly CustomLine[], section: Section
   lines.flatMap((line) => (line.section === section ? [`# line ${line.number}`, `  ${line.text}`] : []));
 
 /** Matches HAProxy's reference to a line of its configuration, as in `parsing [/zkd/haproxy.cfg:12] : `. */
-const LINE_REFERENCE = /\[\S*haproxy\.cfg\S*:(\d+)\][ :]*/;
+const LINE_REFERENCE = /\[(?=[^\s[]*haproxy\.cfg)[^\s[]*:(\d+)\][ :]*/;
 
 /** Returns a `usage` error if HAProxy's output has an alert about a custom line, and undefined otherwise. */
 export function findCustomLineError(output: string, configuration: string): ZkdError | undefined {

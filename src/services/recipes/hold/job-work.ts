@@ -23,8 +23,8 @@ const KILLED = 137;
 const BROKEN_PIPE = 141;
 
 /** The messages of runc and crun for a command that cannot be executed. */
-const COMMAND_NOT_FOUND = /executable file (?:`.*` )?not found|exec: .*no such file or directory/i;
-const COMMAND_NOT_EXECUTABLE = /exec: .*(?:permission denied|is a directory)|open executable: /i;
+const COMMAND_NOT_FOUND = /executable file (?:`.{0,1000}` )?not found|exec: .{0,1000}no such file or directory/i;
+const COMMAND_NOT_EXECUTABLE = /exec: .{0,1000}(?:permission denied|is a directory)|open executable: /i;
 
 export interface JobWorkContext extends Pick<ContainerRequest, 'engine' | 'engineOptions'>, JobOutputContext {
   readonly info: (text: string) => void;

@@ -5,7 +5,7 @@ import type { VolumeMount } from '../../../engine/index.js';
 export function writableSources(mounts: readonly VolumeMount[] = []): string[] {
   return mounts.flatMap(({ volume, hostPath, readOnly }) => {
     if (readOnly === true) return [];
-    if (hostPath !== undefined) return [`path ${hostPath.replace(/(?<=.)\/+$/, '')}`];
+    if (hostPath !== undefined) return [`path ${hostPath.replace(/(?<=^\/|[^/])\/+$/, '')}`];
     return volume === undefined ? [] : [`volume ${volume}`];
   });
 }
