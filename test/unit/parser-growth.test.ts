@@ -86,7 +86,7 @@ function repetitionsOf(sample: string): fc.Arbitrary<Repetition> {
   }));
 }
 
-const ignoringRefusals =
+const ignoringRejections =
   (parse: Parse): Parse =>
   async (text) => {
     try {
@@ -99,7 +99,7 @@ const ignoringRefusals =
 it.each(PARSERS)('%s: ten times the input takes about ten times as long', async (_, parse, sample) => {
   const repetitions = [{ start: '', part: sample, end: '' }, ...fc.sample(repetitionsOf(sample), INPUTS_PER_PARSER)];
   for (const repetition of repetitions)
-    expect(await isSuperlinear(ignoringRefusals(parse), repeat(repetition)), JSON.stringify(repetition)).toBe(false);
+    expect(await isSuperlinear(ignoringRejections(parse), repeat(repetition)), JSON.stringify(repetition)).toBe(false);
 });
 
 it.each<readonly [string, Parse, Repetition]>([

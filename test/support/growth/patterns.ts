@@ -18,7 +18,9 @@ export async function findPatterns(file: string): Promise<RegExp[]> {
   const text = readFileSync(SOURCES + file, 'utf8');
   const patterns: RegExp[] = [];
   const visitor = new Visitor({
-    Literal: (node) => void ('regex' in node && patterns.push(new RegExp(node.regex.pattern, node.regex.flags))),
+    Literal: (node) => {
+      if ('regex' in node) patterns.push(new RegExp(node.regex.pattern, node.regex.flags));
+    },
   });
   // Nearly every literal follows one of these characters, and parsing all files would take seconds.
   if (/(?:[(,=:[!&|?>;{]|return)\s*\/[^/*]/.test(text.replace(/\/\/ .*/g, '')))

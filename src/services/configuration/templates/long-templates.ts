@@ -46,7 +46,8 @@ function isPlainCall(node: hbs.AST.Node, helpers: PlainHelpers): boolean {
  */
 export function foldRuns(program: Program | undefined, helpers: PlainHelpers, runs: Statement[][]): void {
   // A block parameter can hide a helper.
-  if (!program || program.blockParams?.some((name) => helpers.has(name))) return;
+  const { blockParams = [] }: Partial<Program> = program ?? {};
+  if (!program || blockParams.some((name) => helpers.has(name))) return;
   for (const block of program.body.filter(isBlock)) {
     foldRuns(block.program, helpers, runs);
     foldRuns(block.inverse, helpers, runs);
@@ -82,5 +83,5 @@ export function renderRun(run: readonly Statement[], helpers: PlainHelpers): str
     return helpers.get(nameOf(node))?.(...node.params.map(evaluate), { hash, ids, loc: node.loc });
   };
   // Unlike `join`, this copies no text, so the caller can still refuse a result that is too long.
-  return run.reduce((text, node) => text + String(evaluate(node) ?? ''), '');
+  return run.reduce((text, node) => text + ((evaluate(node) as string | undefined) ?? ''), '');
 }
