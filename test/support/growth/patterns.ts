@@ -50,7 +50,7 @@ async function recordComposed(file: string): Promise<RegExp[]> {
 
 const ALPHABET = Array.from(' a0A.-_/:=,"\'\\\n\t@[](){}<>#;|$*x1é');
 const GROUP_OR_BOUND = /\(\?(?:<\w+>|<?[=!:])|\{\d+,?\d*\}/g;
-const ATOM = /\[(?:\\.|[^\]\\])*\]|\\p\{\w+\}|\\.|[^()|?*+^$]/g;
+const ATOM = /\[(?:\\.|[^\]\\])*\]|\\[pP]\{[\w=]+\}|\\u\{?[\da-fA-F]{4,5}\}?|\\x[\da-fA-F]{2}|\\.|[^()|?*+^$]/g;
 
 /** Returns the characters that each literal character or class of a pattern accepts, in the pattern's order. */
 function listAtoms({ source, flags }: RegExp): string[][] {
