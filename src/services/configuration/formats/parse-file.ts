@@ -9,6 +9,7 @@ import { checkApplicationName, type ConfigurationFile, type FileFormat } from '.
 import { findNestedYamlLine } from './nested-yaml.js';
 import { parseAssignments } from './parse-assignments.js';
 import { parseYaml } from './parse-yaml.js';
+import { checkFolders, checkTextSize } from './size-limits.js';
 
 export interface FileOptions {
   /** The application that all keys of the file belong to. If absent, the file names the applications. */
@@ -33,7 +34,9 @@ const YAML_SUGGESTION = 'To read the file as YAML, pass --format yaml';
 export async function parseFile(bytes: Buffer, source: string, options: FileOptions): Promise<ConfigurationFile> {
   const { app, format, 'skip-conditional': skipsConditional = false } = options;
   checkApplicationName(app);
-  const text = splitLines(decodeText(bytes)).join('\n');
+  const decoded = decodeText(bytes);
+  checkTextSize(decoded, source);
+  const text = splitLines(decoded).join('\n');
   const input: Input = { bytes, text, source, app, skipsConditional };
   const jsonComment = format === undefined || format === 'json' ? findJsonComment(text) : undefined;
   if (jsonComment !== undefined) throw invalidFileError(source, [jsonComment]);
@@ -41,6 +44,7 @@ export async function parseFile(bytes: Buffer, source: string, options: FileOpti
   if (format === undefined) rejectNestedYaml(input, selectedFormat);
   const file = await parseAs(input, selectedFormat);
   if (file.collisions.length > 0) throw invalidFileError(source, file.collisions);
+  checkFolders(file.values.keys(), source);
   return file;
 }
 
