@@ -9,7 +9,7 @@ import type { DrillProgress, DrillResult, ScenarioResult } from '../cluster/inde
 import { messageOf, ZkdError } from '../errors.js';
 import { checkCreatable } from '../runtime/check-writable.js';
 import { isOldReport } from './old-report.js';
-import { renderJunit } from './render/drill.js';
+import { renderJunit } from './render/cluster/drill.js';
 import { createFolders, SHARED_FOLDER_MODE } from '../runtime/folders.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 

@@ -3,9 +3,15 @@ import { boolean, option, string } from '@oclif/core/flags';
 import { SessionCommand } from '../cli/base/session-command.js';
 import { setExitCode } from '../cli/exit-code.js';
 import { adminFlag } from '../cli/flags/target/session.js';
-import { renderMetrics } from '../cli/render/doctor-metrics.js';
-import { renderChecks, renderConclusion, renderOutage, renderResults, renderSummary } from '../cli/render/doctor.js';
-import { inTimeZone } from '../cli/render/message-groups.js';
+import { renderMetrics } from '../cli/render/doctor/doctor-metrics.js';
+import {
+  renderChecks,
+  renderConclusion,
+  renderOutage,
+  renderResults,
+  renderSummary,
+} from '../cli/render/doctor/doctor.js';
+import { inTimeZone } from '../cli/render/doctor/message-groups.js';
 import { findManagedEnsemble } from '../cli/target/managed-ensemble.js';
 import {
   affectsExitCode,

@@ -1,6 +1,6 @@
 /** Converts the past changes of a znode for the browser. Logs ignore ACLs, so each value passes the secret filter. */
 import type { PastChange, PastValue } from '../operations/history/index.js';
-import { dataDocument } from '../cli/render/znode.js';
+import { dataDocument } from '../cli/render/znode/znode.js';
 import { logIgnoredError } from '../runtime/ignore-error.js';
 import { decompress, isSecretUnder } from '../znodes/index.js';
 import { formatAclEntry, formatHex, type AclEntry } from '../zookeeper/index.js';

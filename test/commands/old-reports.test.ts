@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { renderJunit } from '../../src/cli/render/drill.js';
+import { renderJunit } from '../../src/cli/render/cluster/drill.js';
 import { useFreeLock, world } from '../support/fixtures/free-lock.js';
 
 useFreeLock();

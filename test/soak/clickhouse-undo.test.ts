@@ -4,7 +4,7 @@
  */
 // @module-tag root
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import type { HistoryDocument } from '../../src/cli/render/history.js';
+import type { HistoryDocument } from '../../src/cli/render/undo/history.js';
 import type { CounterReport } from '../../src/znodes/index.js';
 import { OPEN_ACL, parseAcl, type TransactionStep, type ZooKeeperSession } from '../../src/zookeeper/index.js';
 import { createTable, insertRow, keepInserting, startReplicas, type Replica } from '../support/clients/clickhouse.js';

@@ -25,7 +25,7 @@ import { declareSelf } from '../../servers/sessions/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { setExitCode } from '../exit-code.js';
 import { readInput } from '../flags/znode/znode.js';
-import { renderDifference, renderKey } from '../render/configuration.js';
+import { renderDifference, renderKey } from '../render/config/configuration.js';
 import { SessionCommand } from './session-command.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';

@@ -6,7 +6,7 @@ import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { withImplied } from '../output/suggestion.js';
 import { ACCESS_FLAGS, withEngine, type TargetFlags } from '../output/target-flags.js';
-import { remoteDocument } from '../render/remotes.js';
+import { remoteDocument } from '../render/target/remotes.js';
 import type { Target } from '../target/target.js';
 import { connectOfVariable, isExternal } from '../target/selection.js';
 import { ClusterCommand } from './cluster-command.js';

@@ -17,7 +17,7 @@ import {
 } from '../../services/registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { AgentNeed } from '../agent/agent-host.js';
-import { describeUnregistered, summarizeUnregistered } from '../render/unregistered.js';
+import { describeUnregistered, summarizeUnregistered } from '../render/services/unregistered.js';
 import type { RegistryListing } from '../shared/registry-listing.js';
 import { confirmNamedCluster } from '../target/find-ensemble.js';
 import { SessionIdentity } from '../target/registry-identity.js';

@@ -13,10 +13,10 @@ import {
 } from '../../znodes/index.js';
 import { setExitCode } from '../exit-code.js';
 import { counterOptions, type CounterFlagValues, type CounterOptions } from '../flags/znode/write-tree.js';
-import { describeRisk } from '../render/risks.js';
-import type { RestoreArguments } from '../render/undo.js';
-import { describeRaisedVersions, versionWarnings } from '../render/versions.js';
-import { describeParent, listPaths, renderDifference } from '../render/znode.js';
+import { describeRisk } from '../render/znode/risks.js';
+import type { RestoreArguments } from '../render/undo/undo.js';
+import { describeRaisedVersions, versionWarnings } from '../render/undo/versions.js';
+import { describeParent, listPaths, renderDifference } from '../render/znode/znode.js';
 import { rejectionOf } from '../shared/review-risks.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from './write-tree-command.js';

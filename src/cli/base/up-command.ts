@@ -13,7 +13,7 @@ import { clusterArgumentWith } from '../flags/target/cluster.js';
 import { withFlagsToAdd } from '../hints/flags-to-add.js';
 import { isRedirectedForCommand } from '../input/redirected-input.js';
 import { readUpRequest, type UpInput } from '../input/up-request.js';
-import { renderNewSettings, renderUp } from '../render/cluster.js';
+import { renderNewSettings, renderUp } from '../render/cluster/cluster.js';
 import { ClusterCommand } from './cluster-command.js';
 import { warnIfContainerName } from '../target/container-name.js';
 

@@ -12,8 +12,8 @@ import {
 } from '../../znodes/index.js';
 import { setExitCode } from '../exit-code.js';
 import type { WriteSettings } from '../flags/znode/write-tree.js';
-import { counterWarnings, describeRaisedCounters, REUSED_NUMBERS } from '../render/counters.js';
-import { describeParent, describeUnfinished, listPaths } from '../render/znode.js';
+import { counterWarnings, describeRaisedCounters, REUSED_NUMBERS } from '../render/znode/counters.js';
+import { describeParent, describeUnfinished, listPaths } from '../render/znode/znode.js';
 import { reviewPlan } from '../shared/review-risks.js';
 import { showNodeProgress } from '../terminal/node-progress.js';
 import { SessionCommand } from './session-command.js';

@@ -5,8 +5,8 @@ import type { UndoChoice, UndoPlan } from '../../operations/history/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { Owners } from '../../servers/sessions/index.js';
 import { formatHex } from '../../zookeeper/index.js';
-import { ownerOfChange } from '../render/history.js';
-import { listCandidates, UNCLEAR_CHOICE, undoCommand, type RestoreArguments } from '../render/undo.js';
+import { ownerOfChange } from '../render/undo/history.js';
+import { listCandidates, UNCLEAR_CHOICE, undoCommand, type RestoreArguments } from '../render/undo/undo.js';
 
 export const missingZxidError = (message: string, { path, fileFlags }: RestoreArguments): ZkdError =>
   new ZkdError('usage', message, {

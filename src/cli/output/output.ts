@@ -15,8 +15,8 @@ import { writeAndWait } from '../terminal/write-and-wait.js';
 import type { CommandContext } from '../command-context.js';
 import { createLineProgress, createLiveProgress, SILENT_PROGRESS, type Progress } from '../terminal/progress.js';
 import { summaryLines, VERBOSE_LINES } from '../terminal/progress-lines.js';
-import type { EmptyList } from '../render/empty-list.js';
-import type { ListView } from '../render/list.js';
+import type { EmptyList } from '../render/common/empty-list.js';
+import type { ListView } from '../render/common/list.js';
 import { asLine, asMessage, loadStyle, PLAIN_STYLE, type Style } from '../terminal/style.js';
 import type { TableLayout } from '../terminal/table.js';
 import { describeTerminal, widthOf, type Terminal } from '../terminal/terminal.js';
@@ -120,7 +120,7 @@ export class Output {
     if (!this.isJson) return;
     this.closeProgress();
     this.#hasWrittenResult = true;
-    const { jsonParts } = await import('../render/json-parts.js');
+    const { jsonParts } = await import('../render/common/json-parts.js');
     for await (const part of jsonParts(result)) {
       // The shell prints each document on one line, and ends that line itself.
       const text = this.#context.shell ? part.replace(/\n */g, '') : part;
@@ -173,7 +173,7 @@ export class Output {
       await this.#write(`${formatJson(document, 2)}\n`);
       return;
     }
-    const { listParts } = await import('../render/list.js');
+    const { listParts } = await import('../render/common/list.js');
     const dropped: string[] = [];
     const layout: TableLayout = { ...this.layout, onDropped: (titles) => dropped.push(...titles) };
     if (!(await this.writeChunks(listParts(rows, document, view, format, layout)))) return;

@@ -2,7 +2,7 @@
 import { executeChange, type ChangeOptions } from '../../runtime/change.js';
 import type { QuotaChange, QuotaLimits, QuotaUsage } from '../../znodes/index.js';
 import type { Output } from '../output/output.js';
-import { describeLimits } from '../render/quota.js';
+import { describeLimits } from '../render/znode/quota.js';
 
 export interface QuotaCommandResult {
   readonly path: string;

@@ -4,7 +4,7 @@ import { loadInspection, type Contender } from '../../services/recipes/index.js'
 import type { Lookups } from '../base/lookups.js';
 import type { Sessions } from '../base/sessions.js';
 import type { Output } from '../output/output.js';
-import { describeContender } from '../render/contender.js';
+import { describeContender } from '../render/sessions/contender.js';
 import { warnIfChrootIsMissing } from '../target/missing-chroot.js';
 import type { Style } from '../terminal/style.js';
 

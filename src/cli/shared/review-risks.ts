@@ -3,7 +3,7 @@ import { runningApplicationError } from '../../applications/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import type { CheckedPlan, Risk } from '../../znodes/index.js';
-import { describeRisk } from '../render/risks.js';
+import { describeRisk } from '../render/znode/risks.js';
 
 /** The flags with which the user accepts a risk. */
 export interface Overrides {

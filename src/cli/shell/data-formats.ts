@@ -1,7 +1,7 @@
 /** The formats in which options of zkCli.sh print and take data. Pure. */
 import { ZkdError } from '../../errors.js';
 import { formatServer, parseServerLine } from '../../zookeeper/index.js';
-import { renderHex } from '../render/znode.js';
+import { renderHex } from '../render/znode/znode.js';
 
 export type DataConversion = (data: Buffer) => Buffer;
 

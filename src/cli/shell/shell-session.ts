@@ -3,7 +3,7 @@ import type { ConnectedSession, Connection, Credentials } from '../../servers/co
 import { hasReason, ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
 import type { SessionOptions, ZooKeeperSession } from '../../zookeeper/index.js';
-import { listPaths } from '../render/znode.js';
+import { listPaths } from '../render/znode/znode.js';
 import type { EarlyRead } from './read-ahead.js';
 import { borrowSession } from './session-lease.js';
 

@@ -6,7 +6,7 @@ import type { StatusResult } from '../../cluster/index.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
 import type { OutputStream } from '../command-context.js';
 import { createLiveView } from './live-view.js';
-import { renderStatus } from '../render/cluster.js';
+import { renderStatus } from '../render/cluster/cluster.js';
 import { openResultStream } from './result-stream.js';
 import { asLine, type Style } from './style.js';
 import { widthOf } from './terminal.js';

@@ -3,7 +3,7 @@ import { setExitCode } from '../../cli/exit-code.js';
 import { outputFlag } from '../../cli/flags/common/output.js';
 import { withoutVariable } from '../../cli/flags/common/without-variable.js';
 import { clusterArgument } from '../../cli/flags/target/cluster.js';
-import { usageList } from '../../cli/render/disk.js';
+import { usageList } from '../../cli/render/cluster/disk.js';
 import { findManagedEnsemble } from '../../cli/target/managed-ensemble.js';
 import { measureMembers, measureServers, type DiskUsage } from '../../operations/disk/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';

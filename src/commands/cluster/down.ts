@@ -4,7 +4,7 @@ import { explicitClusterArgument } from '../../cli/flags/target/cluster.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
-import { mentionDeletedData, renderRemoval, renderRemovedServices } from '../../cli/render/actions.js';
+import { mentionDeletedData, renderRemoval, renderRemovedServices } from '../../cli/render/cluster/actions.js';
 import { findEnsembleAgents, stopOrphanedAgent } from '../../cli/target/ensemble-agents.js';
 import { findMemberByContainer, takeDown, type DownResult } from '../../cluster/index.js';
 import type { ContainerSummary, Engine } from '../../engine/index.js';

@@ -11,7 +11,7 @@ import { advanced } from '../../cli/flags/common/help-group.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { timeoutFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
-import { renderDrill } from '../../cli/render/drill.js';
+import { renderDrill } from '../../cli/render/cluster/drill.js';
 import { readChildCommand } from '../../cli/shared/child-command.js';
 import { chooseScenarios, planDrill, type DrillProgress, type DrillResult } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';

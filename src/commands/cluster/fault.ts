@@ -4,7 +4,7 @@ import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
-import { renderFault } from '../../cli/render/drill.js';
+import { renderFault } from '../../cli/render/cluster/drill.js';
 import {
   expireSessions,
   FAULT_ROLES,

@@ -8,7 +8,12 @@ import { advanced } from '../../cli/flags/common/help-group.js';
 import { membersArgument, membersFlag } from '../../cli/flags/cluster/member.js';
 import { probeTimeoutFlag } from '../../cli/flags/common/wait.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
-import { describeEngineAvailability, describeIdleEnsemble, lineDocuments, renderLines } from '../../cli/render/logs.js';
+import {
+  describeEngineAvailability,
+  describeIdleEnsemble,
+  lineDocuments,
+  renderLines,
+} from '../../cli/render/common/logs.js';
 import { withServerLogs } from '../../cli/shared/server-logs.js';
 import {
   exportEnsemble,

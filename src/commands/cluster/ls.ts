@@ -1,7 +1,7 @@
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import { engineFlags } from '../../cli/flags/target/engine.js';
 import { outputFlag } from '../../cli/flags/common/output.js';
-import { clusterList } from '../../cli/render/cluster.js';
+import { clusterList } from '../../cli/render/cluster/cluster.js';
 import { listClusters, suggestFirstEnsemble, type ClusterSummary } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { ignoreError } from '../../runtime/ignore-error.js';

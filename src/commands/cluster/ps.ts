@@ -1,7 +1,7 @@
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { outputFlag } from '../../cli/flags/common/output.js';
-import { memberList } from '../../cli/render/cluster.js';
+import { memberList } from '../../cli/render/cluster/cluster.js';
 import { listMembers, type ListedMember } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';

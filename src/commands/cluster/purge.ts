@@ -8,7 +8,7 @@ import { probeTimeoutFlag } from '../../cli/flags/common/wait.js';
 import { explicitClusterOrServersArgument } from '../../cli/flags/target/cluster.js';
 import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
-import { renderPurge, renderServerPurge } from '../../cli/render/disk.js';
+import { renderPurge, renderServerPurge } from '../../cli/render/cluster/disk.js';
 import { hasAccessFlags, isExternal } from '../../cli/target/selection.js';
 import { isBeyondEngine } from '../../cli/target/target.js';
 import { ZkdError } from '../../errors.js';

@@ -6,7 +6,7 @@ import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { membersFlag } from '../../cli/flags/cluster/member.js';
 import { withoutVariable } from '../../cli/flags/common/without-variable.js';
-import { renderAnswers } from '../../cli/render/query.js';
+import { renderAnswers } from '../../cli/render/cluster/query.js';
 import { findProbedEnsemble } from '../../cli/shared/find-probed-ensemble.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -6,7 +6,7 @@ import { advanced } from '../../cli/flags/common/help-group.js';
 import { fromMemberFlag } from '../../cli/flags/cluster/member.js';
 import { timeoutFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
-import { renderRescue } from '../../cli/render/cluster.js';
+import { renderRescue } from '../../cli/render/cluster/cluster.js';
 import { rescueEnsemble, type RescueResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { RunbookResult } from '../../operations/runbook/index.js';

@@ -7,8 +7,8 @@ import { membersArgument, membersFlag } from '../../cli/flags/cluster/member.js'
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { timeoutFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
-import { renderActions } from '../../cli/render/actions.js';
-import { renderOutages } from '../../cli/render/cluster.js';
+import { renderActions } from '../../cli/render/cluster/actions.js';
+import { renderOutages } from '../../cli/render/cluster/cluster.js';
 import { restartMembers, type RestartResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';

@@ -16,7 +16,7 @@ import { mergeExplicitSettings, settingFlags } from '../../cli/flags/cluster/set
 import { timeoutFlag, waitFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { remoteSourceError, remoteTargetError } from '../../cli/hints/restore-remote.js';
-import { renderUp } from '../../cli/render/cluster.js';
+import { renderUp } from '../../cli/render/cluster/cluster.js';
 import { explicitName } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

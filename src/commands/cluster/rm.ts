@@ -6,7 +6,7 @@ import { advanced } from '../../cli/flags/common/help-group.js';
 import { membersArgument, membersFlag } from '../../cli/flags/cluster/member.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
-import { mentionDeletedCopies, mentionDeletedData, renderRemoval } from '../../cli/render/actions.js';
+import { mentionDeletedCopies, mentionDeletedData, renderRemoval } from '../../cli/render/cluster/actions.js';
 import { removeContainers, type RemovalResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { missingOkFlag } from '../../cli/flags/common/missing-ok.js';

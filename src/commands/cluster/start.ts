@@ -9,7 +9,7 @@ import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { noAgentFlag } from '../../cli/flags/services/agent.js';
-import { renderActions } from '../../cli/render/actions.js';
+import { renderActions } from '../../cli/render/cluster/actions.js';
 import { connectStringOf } from '../../cli/target/target.js';
 import { startMembers, type ActionResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -4,7 +4,7 @@ import { setExitCode } from '../../cli/exit-code.js';
 import { clusterOrServersArgument } from '../../cli/flags/target/cluster.js';
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
 import { intervalFlag, probeTimeoutFlag } from '../../cli/flags/common/wait.js';
-import { renderStatus } from '../../cli/render/cluster.js';
+import { renderStatus } from '../../cli/render/cluster/cluster.js';
 import {
   createAppendedScreen,
   createJsonScreen,

@@ -7,7 +7,7 @@ import { membersArgument, membersFlag } from '../../cli/flags/cluster/member.js'
 import { rejectServicesWithMembers } from '../../cli/flags/cluster/services.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
-import { renderActions } from '../../cli/render/actions.js';
+import { renderActions } from '../../cli/render/cluster/actions.js';
 import { stopMembers, type ActionResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';

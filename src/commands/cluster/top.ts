@@ -4,7 +4,7 @@ import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { adminFlag } from '../../cli/flags/target/session.js';
 import { intervalFlag } from '../../cli/flags/common/wait.js';
 import { withoutVariable } from '../../cli/flags/common/without-variable.js';
-import { renderLoad } from '../../cli/render/top.js';
+import { renderLoad } from '../../cli/render/cluster/top.js';
 import { findProbedEnsemble } from '../../cli/shared/find-probed-ensemble.js';
 import { createLiveView, type LiveView } from '../../cli/terminal/live-view.js';
 import type { ExitCodeName } from '../../exit-codes.js';

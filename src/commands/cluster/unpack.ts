@@ -5,7 +5,7 @@ import { logPointFlag } from '../../cli/flags/cluster/log-point.js';
 import { mergeExplicitSettings } from '../../cli/flags/cluster/settings.js';
 import { dryRunFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
-import { renderDataSummary } from '../../cli/render/unpack.js';
+import { renderDataSummary } from '../../cli/render/cluster/unpack.js';
 import type { ExplicitSettings } from '../../cluster/index.js';
 import { invalidValue, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

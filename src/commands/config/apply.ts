@@ -10,7 +10,7 @@ import {
   showSecretsFlag,
   skipConditionalFlag,
 } from '../../cli/flags/config/keys.js';
-import { formatKeyCount } from '../../cli/render/configuration.js';
+import { formatKeyCount } from '../../cli/render/config/configuration.js';
 import { changesOf, conditionsOf, isExtra, withLineOfKey } from '../../services/configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatActions, pluralize } from '../../runtime/text/plural.js';

@@ -1,7 +1,7 @@
 import { ConfigurationCommand } from '../../cli/base/configuration-command.js';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { prefixArgument, showSecretsFlag } from '../../cli/flags/config/keys.js';
-import { dataDocument } from '../../cli/render/znode.js';
+import { dataDocument } from '../../cli/render/znode/znode.js';
 import { findSecrets, formatYaml } from '../../services/configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 

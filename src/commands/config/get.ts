@@ -3,7 +3,7 @@ import { string } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { keyArgument } from '../../cli/flags/config/keys.js';
 import { joinKey } from '../../cli/input/key-operands.js';
-import { dataDocument, renderHex, isPrintable } from '../../cli/render/znode.js';
+import { dataDocument, renderHex, isPrintable } from '../../cli/render/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { warnIfChrootIsMissing } from '../../cli/target/missing-chroot.js';
 import { getKey } from '../../services/configuration/index.js';

@@ -2,7 +2,7 @@ import { ConfigurationCommand } from '../../cli/base/configuration-command.js';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { prefixArgument } from '../../cli/flags/config/keys.js';
 import { outputFlag } from '../../cli/flags/common/output.js';
-import { keyList } from '../../cli/render/configuration.js';
+import { keyList } from '../../cli/render/config/configuration.js';
 import { warnIfChrootIsMissing } from '../../cli/target/missing-chroot.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';

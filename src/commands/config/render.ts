@@ -7,7 +7,7 @@ import { outFileFlags, filePlacementOf } from '../../cli/flags/config/out-file.j
 import { registryFlag } from '../../cli/flags/services/registry.js';
 import { settleFlag } from '../../cli/flags/common/settle.js';
 import { readInput } from '../../cli/flags/znode/znode.js';
-import { dataDocument, type DataDocument } from '../../cli/render/znode.js';
+import { dataDocument, type DataDocument } from '../../cli/render/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import {
   followSources,

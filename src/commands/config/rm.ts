@@ -4,7 +4,7 @@ import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { keyArgument } from '../../cli/flags/config/keys.js';
 import { versionFlag } from '../../cli/flags/znode/znode.js';
-import { formatKeyCount, renderChangedKey } from '../../cli/render/configuration.js';
+import { formatKeyCount, renderChangedKey } from '../../cli/render/config/configuration.js';
 import {
   getKey,
   readConfiguration,

@@ -7,7 +7,7 @@ import { unparsedKeyArgument, valueArgument } from '../../cli/flags/config/keys.
 import { dataFlag, readData, versionFlag } from '../../cli/flags/znode/znode.js';
 import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/configuration-command.js';
 import { readAssignments } from '../../cli/input/key-operands.js';
-import { renderChangedKey } from '../../cli/render/configuration.js';
+import { renderChangedKey } from '../../cli/render/config/configuration.js';
 import { findSecrets, parseKey } from '../../services/configuration/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

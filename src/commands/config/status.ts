@@ -90,7 +90,7 @@ export default class ConfigStatus extends RegistryCommand<StatusResult> {
     if (targets.some(({ inStep }) => !inStep)) setExitCode('negative');
     const result = { targets, forgotten, dryRun: this.isDryRun };
     if (this.output.isJson) return result;
-    const { targetList } = await import('../../cli/render/delivery.js');
+    const { targetList } = await import('../../cli/render/config/delivery.js');
     const style = this.output.style.stdout;
     await this.output.printList(targets, result, targetList(style, new Date()), flags.output);
     if (targets.some(({ rejected }) => rejected))

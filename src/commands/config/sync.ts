@@ -8,7 +8,7 @@ import { noAgentFlag } from '../../cli/flags/services/agent.js';
 import { registryFlag } from '../../cli/flags/services/registry.js';
 import { settleFlag } from '../../cli/flags/common/settle.js';
 import { readSyncInput, type SelectedDelivery } from '../../cli/input/sync-deliveries.js';
-import { renderDelivery, renderPlannedDelivery, summarizeDelivery } from '../../cli/render/delivery.js';
+import { renderDelivery, renderPlannedDelivery, summarizeDelivery } from '../../cli/render/config/delivery.js';
 import {
   deliveryFailedError,
   describeOmitted,

@@ -1,6 +1,6 @@
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { prefixArgument } from '../../cli/flags/config/keys.js';
-import { renderKeyEvent } from '../../cli/render/configuration.js';
+import { renderKeyEvent } from '../../cli/render/config/configuration.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { watchKeys, type KeyEvent } from '../../services/configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';

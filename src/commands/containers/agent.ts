@@ -6,8 +6,8 @@ import { findRegistryBalancers, runAgentWithBalancers } from '../../services/bal
 import { addressFlags, preferredNetworkFlag, recordFlags, rootFlag } from '../../cli/flags/services/registry.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
-import { renderAgentEntry, renderDetached, renderRecordChanges } from '../../cli/render/agent.js';
-import { renderSynced } from '../../cli/render/balancer.js';
+import { renderAgentEntry, renderDetached, renderRecordChanges } from '../../cli/render/services/agent.js';
+import { renderSynced } from '../../cli/render/services/balancer.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { PLAIN_STYLE } from '../../cli/terminal/style.js';

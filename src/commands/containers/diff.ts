@@ -2,7 +2,7 @@ import { boolean } from '@oclif/core/flags';
 import { setExitCode } from '../../cli/exit-code.js';
 import { addressFlags, preferredNetworkFlag, rootFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
-import { summarizeUnregistered } from '../../cli/render/unregistered.js';
+import { summarizeUnregistered } from '../../cli/render/services/unregistered.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { readDrift, type Drift, type Unregistered } from '../../services/registry/index.js';
 

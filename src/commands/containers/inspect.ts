@@ -60,7 +60,7 @@ export default class ContainersInspect extends RegistryCommand<InspectResult> {
       });
       return joinContainers(instances, await view);
     });
-    const { renderRegistration } = await import('../../cli/render/registration.js');
+    const { renderRegistration } = await import('../../cli/render/services/registration.js');
     const reports = registrations.map((registration) => renderRegistration(registration, this.output.style.stdout));
     this.output.printReport(reports.flatMap((lines, index) => (index === 0 ? lines : ['', ...lines])));
     this.output.templateRows = registrations.map((registration) => ({ registration, registrations }));

@@ -4,7 +4,7 @@ import { logFlags } from '../../cli/flags/common/logs.js';
 import { withoutVariables } from '../../cli/flags/common/without-variable.js';
 import { replicasArgument, rootFlag } from '../../cli/flags/services/registry.js';
 import type { Streamed } from '../../cli/output/output.js';
-import { createReplicaRenderer, describeEngineAvailability } from '../../cli/render/logs.js';
+import { createReplicaRenderer, describeEngineAvailability } from '../../cli/render/common/logs.js';
 import { ReplicaFinder } from '../../cli/shared/replica-finder.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';

@@ -1,7 +1,7 @@
 import { string as stringArg } from '@oclif/core/args';
 import { rootFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
-import { renderRegistrationEvent } from '../../cli/render/registration.js';
+import { renderRegistrationEvent } from '../../cli/render/services/registration.js';
 import { findSelectedContainer } from '../../cli/shared/named-listing.js';
 import type { ContainerSummary } from '../../engine/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';

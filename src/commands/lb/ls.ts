@@ -3,7 +3,7 @@ import { describeUnattendedBalancers } from '../../cli/agent/unattended-balancer
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import { engineFlags } from '../../cli/flags/target/engine.js';
 import { outputFlag } from '../../cli/flags/common/output.js';
-import { balancerList } from '../../cli/render/balancer.js';
+import { balancerList } from '../../cli/render/services/balancer.js';
 import { findRemote } from '../../servers/remotes/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 

@@ -10,7 +10,7 @@ import {
   type SyncOutcome,
   type SyncedBalancer,
 } from '../../services/balancer/index.js';
-import { renderSynced } from '../../cli/render/balancer.js';
+import { renderSynced } from '../../cli/render/services/balancer.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { messageOf } from '../../errors.js';

@@ -19,7 +19,7 @@ import { rootFlag } from '../../cli/flags/services/registry.js';
 import { pullFlag } from '../../cli/flags/common/pull.js';
 import { timeoutFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
-import { renderApplied, renderFailedChecks, renderSynced } from '../../cli/render/balancer.js';
+import { renderApplied, renderFailedChecks, renderSynced } from '../../cli/render/services/balancer.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';

@@ -2,7 +2,7 @@ import { option } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { adminFlag } from '../../cli/flags/target/session.js';
 import { optionalPathArgument } from '../../cli/flags/znode/znode.js';
-import { NO_ELECTIONS } from '../../cli/render/empty-list.js';
+import { NO_ELECTIONS } from '../../cli/render/common/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { describeMissingLeader, loadInspection, type ElectionState } from '../../services/recipes/index.js';
 import { ZkdError } from '../../errors.js';
@@ -69,7 +69,7 @@ Without PATH, it searches the whole tree and shows all elections.`;
       await this.#printLeader(result.election);
       return result;
     }
-    const { renderElection } = await import('../../cli/render/contender.js');
+    const { renderElection } = await import('../../cli/render/sessions/contender.js');
     const states = 'elections' in result ? result.elections : [result.election, ...(result.others ?? [])];
     for (const state of states) this.output.printReport(renderElection(state, this.output.layout));
     this.output.explainIfEmpty(states, NO_ELECTIONS);
@@ -83,7 +83,7 @@ Without PATH, it searches the whole tree and shows all elections.`;
         suggestions: [cmd`zkd leader watch ${path}`],
         details: { path },
       });
-    const { identifyContender } = await import('../../cli/render/contender.js');
+    const { identifyContender } = await import('../../cli/render/sessions/contender.js');
     this.output.print(identifyContender(leader));
     for (const warning of warnings) this.output.printWarning(warning);
   }

@@ -2,7 +2,7 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { outputFlag } from '../../cli/flags/common/output.js';
 import { adminFlag } from '../../cli/flags/target/session.js';
 import { rootArgument } from '../../cli/flags/znode/znode.js';
-import { NO_ELECTIONS } from '../../cli/render/empty-list.js';
+import { NO_ELECTIONS } from '../../cli/render/common/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadInspection, type ElectionState } from '../../services/recipes/index.js';
 
@@ -32,7 +32,7 @@ zkd recognises an election by the names of its znodes. Some recipes use the same
     );
     const result = { elections };
     if (this.output.isJson) return result;
-    const { electionList } = await import('../../cli/render/lock-list.js');
+    const { electionList } = await import('../../cli/render/sessions/lock-list.js');
     const style = this.output.style.stdout;
     await this.output.printList(elections, result, electionList(style), flags.output);
     this.output.explainIfEmpty(elections, NO_ELECTIONS);

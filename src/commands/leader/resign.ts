@@ -1,7 +1,7 @@
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { electionPathArgument } from '../../cli/flags/znode/znode.js';
-import { describeContender } from '../../cli/render/contender.js';
+import { describeContender } from '../../cli/render/sessions/contender.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { describeMissingLeader, loadInspection, REVOKE_REQUEST, type Contender } from '../../services/recipes/index.js';

@@ -2,7 +2,7 @@ import { boolean } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { lockPathArgument } from '../../cli/flags/znode/znode.js';
-import { describeContender } from '../../cli/render/contender.js';
+import { describeContender } from '../../cli/render/sessions/contender.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadInspection, type BrokenLock, type Contender, type MinimumHold } from '../../services/recipes/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';

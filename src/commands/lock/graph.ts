@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { rootArgument } from '../../cli/flags/znode/znode.js';
-import { renderDot, renderWaitGraph } from '../../cli/render/wait-graph.js';
+import { renderDot, renderWaitGraph } from '../../cli/render/sessions/wait-graph.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadInspection, type GraphResult } from '../../services/recipes/index.js';
 

@@ -4,7 +4,7 @@ import { setExitCode } from '../../cli/exit-code.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { adminFlag } from '../../cli/flags/target/session.js';
 import { optionalPathArgument } from '../../cli/flags/znode/znode.js';
-import { NO_LOCKS } from '../../cli/render/empty-list.js';
+import { NO_LOCKS } from '../../cli/render/common/empty-list.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
@@ -73,7 +73,7 @@ A lock whose znode does not exist is free. Without PATH, it searches the whole t
   }
 
   async #print(locks: readonly LockState[], others: readonly LockState[] = []): Promise<void> {
-    const { renderLock } = await import('../../cli/render/contender.js');
+    const { renderLock } = await import('../../cli/render/sessions/contender.js');
     for (const state of [...locks, ...others]) this.output.printReport(renderLock(state, this.output.layout));
     this.output.explainIfEmpty(locks, NO_LOCKS);
   }

@@ -2,7 +2,7 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { outputFlag } from '../../cli/flags/common/output.js';
 import { adminFlag } from '../../cli/flags/target/session.js';
 import { rootArgument } from '../../cli/flags/znode/znode.js';
-import { NO_LOCKS } from '../../cli/render/empty-list.js';
+import { NO_LOCKS } from '../../cli/render/common/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadInspection, type LockState } from '../../services/recipes/index.js';
 
@@ -27,7 +27,7 @@ zkd recognises a lock by the names of its znodes. Some recipes use the same name
     const locks = await this.lookups.run(async (lookup) => (await loadInspection()).reportLocks(lookup, args.path));
     const result = { locks };
     if (this.output.isJson) return result;
-    const { lockList } = await import('../../cli/render/lock-list.js');
+    const { lockList } = await import('../../cli/render/sessions/lock-list.js');
     const style = this.output.style.stdout;
     await this.output.printList(locks, result, lockList(style), flags.output);
     this.output.explainIfEmpty(locks, NO_LOCKS);

@@ -16,7 +16,7 @@ import { checkRemoteFiles } from '../../cli/target/check-remote-files.js';
 import { parseKubeRequest } from '../../cli/target/kube.js';
 import { checkExecVia, parseRoute, rejectOtherRoutes } from '../../cli/target/route.js';
 import { FIRST_SIDE } from '../../cli/target/side.js';
-import { describeServers, remoteDocument, type RemoteDocument } from '../../cli/render/remotes.js';
+import { describeServers, remoteDocument, type RemoteDocument } from '../../cli/render/target/remotes.js';
 import { listClusterNames, parseClusterName } from '../../cluster/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

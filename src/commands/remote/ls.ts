@@ -1,7 +1,7 @@
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import { outputFlag } from '../../cli/flags/common/output.js';
 import { withoutVariable } from '../../cli/flags/common/without-variable.js';
-import { REMOTE_LIST, remoteDocument, type RemoteDocument } from '../../cli/render/remotes.js';
+import { REMOTE_LIST, remoteDocument, type RemoteDocument } from '../../cli/render/target/remotes.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { listRemotes, remoteFiles } from '../../servers/remotes/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';

@@ -30,7 +30,7 @@ The servers must allow the four-letter words cons, dump and conf, or zkd must re
     const { sessions, ownId } = await reportSessions(this.sessions, this.lookups, request);
     const result = { sessions };
     if (this.output.isJson) return result;
-    const { sessionList } = await import('../../cli/render/lock-list.js');
+    const { sessionList } = await import('../../cli/render/sessions/lock-list.js');
     const style = this.output.style.stdout;
     await this.output.printList(sessions, result, sessionList(style, flags.watches, ownId), flags.output);
     return result;

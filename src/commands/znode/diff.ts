@@ -5,7 +5,7 @@ import { otherSideFlags } from '../../cli/flags/target/session.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { ephemeralsFlag, parseNodePath } from '../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { renderDifference } from '../../cli/render/znode.js';
+import { renderDifference } from '../../cli/render/znode/znode.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { isFolder } from '../../runtime/folders.js';

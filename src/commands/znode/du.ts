@@ -2,7 +2,7 @@ import { boolean } from '@oclif/core/flags';
 import { humanReadableFlag, limitFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode/znode.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { outputFlag } from '../../cli/flags/common/output.js';
-import { usageList } from '../../cli/render/znode-list.js';
+import { usageList } from '../../cli/render/znode/znode-list.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { reportPartialAccess } from '../../cli/shared/partial-access.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -8,7 +8,7 @@ import {
   renderPretty,
   renderStat,
   type DataDocument,
-} from '../../cli/render/znode.js';
+} from '../../cli/render/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { explainWildcard } from '../../cli/hints/wildcard.js';
 import { messageOf } from '../../errors.js';

@@ -28,9 +28,9 @@ import {
   historyDocument,
   renderHistory,
   type HistoryDocument,
-} from '../../cli/render/history.js';
-import { suggestChangeUndo, suggestRunUndo } from '../../cli/render/undo-change.js';
-import { renderUndo, type UndoContext } from '../../cli/render/undo.js';
+} from '../../cli/render/undo/history.js';
+import { suggestChangeUndo, suggestRunUndo } from '../../cli/render/undo/undo-change.js';
+import { renderUndo, type UndoContext } from '../../cli/render/undo/undo.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import type { Owner, Owners, SessionlessLookupContext } from '../../servers/sessions/index.js';

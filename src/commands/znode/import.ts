@@ -4,7 +4,7 @@ import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { writeTreeFlags, writeTreeOptions, type WriteSettings } from '../../cli/flags/znode/write-tree.js';
 import { newAclFlag, optionalAclOf, rejectTrailingSlash, znodePath } from '../../cli/flags/znode/znode.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
-import { listPaths } from '../../cli/render/znode.js';
+import { listPaths } from '../../cli/render/znode/znode.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { isFolder } from '../../runtime/folders.js';

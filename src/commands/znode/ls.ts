@@ -10,8 +10,8 @@ import {
 } from '../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { explainWildcard, findWildcard } from '../../cli/hints/wildcard.js';
-import type { NodeRow } from '../../cli/render/znode-list.js';
-import { dataDocument, summarizeData, type DataDocument } from '../../cli/render/znode.js';
+import type { NodeRow } from '../../cli/render/znode/znode-list.js';
+import { dataDocument, summarizeData, type DataDocument } from '../../cli/render/znode/znode.js';
 import { reportPartialAccess } from '../../cli/shared/partial-access.js';
 import { messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -153,7 +153,7 @@ export default class ZnodeLs extends SessionCommand<LsResult> {
       return;
     }
     // Load this only here, because the table library takes time to load.
-    const { nodeList } = await import('../../cli/render/znode-list.js');
+    const { nodeList } = await import('../../cli/render/znode/znode-list.js');
     const rows = nodes.map((node) => ({ ...node, label: labelOf(node.name, request) }));
     await this.output.printList(rows, result, nodeList(request, this.output.style.stdout), request.format);
   }

@@ -4,8 +4,13 @@ import { dryRunFlag, runningApplicationFlag, yesFlag } from '../../cli/flags/com
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { counterFlags, counterOptions } from '../../cli/flags/znode/write-tree.js';
 import { exposureFlag, rejectTrailingSlash, znodePath } from '../../cli/flags/znode/znode.js';
-import { counterWarnings } from '../../cli/render/counters.js';
-import { describeAtomicity, describeMoveSteps, describeUnfinishedMove, MOVE_LIMITS } from '../../cli/render/move.js';
+import { counterWarnings } from '../../cli/render/znode/counters.js';
+import {
+  describeAtomicity,
+  describeMoveSteps,
+  describeUnfinishedMove,
+  MOVE_LIMITS,
+} from '../../cli/render/znode/move.js';
 import { reviewPlan } from '../../cli/shared/review-risks.js';
 import { formatNodeCount, showNodeProgress } from '../../cli/terminal/node-progress.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -24,8 +24,8 @@ import {
   unclearChoiceError,
   unconfirmedUndoError,
 } from '../../cli/hints/undo-errors.js';
-import { ownerOfChange } from '../../cli/render/history.js';
-import { warnAboutOmissions } from '../../cli/render/lost-writes.js';
+import { ownerOfChange } from '../../cli/render/undo/history.js';
+import { warnAboutOmissions } from '../../cli/render/undo/lost-writes.js';
 import {
   deletionDocument,
   describeDeletedTrees,
@@ -33,9 +33,14 @@ import {
   listUndoWarnings,
   type DeletionDocument,
   type UndoWarning,
-} from '../../cli/render/undo-plan.js';
-import { changeDocument, describeChange, warnAboutSkipped, type ChangeDocument } from '../../cli/render/undo-change.js';
-import { undoCommand, type RestoreArguments } from '../../cli/render/undo.js';
+} from '../../cli/render/undo/undo-plan.js';
+import {
+  changeDocument,
+  describeChange,
+  warnAboutSkipped,
+  type ChangeDocument,
+} from '../../cli/render/undo/undo-change.js';
+import { undoCommand, type RestoreArguments } from '../../cli/render/undo/undo.js';
 import { formatNodeCount, showNodeProgress } from '../../cli/terminal/node-progress.js';
 import { findEnsembleWithFiles, findNamedEnsemble, findServingEnsemble } from '../../cli/target/find-ensemble.js';
 import { liveOrigin, readLiveOwners } from '../../cli/target/live-origin.js';

@@ -4,7 +4,7 @@ import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { pathArgument, rejectTrailingSlash, versionFlag } from '../../cli/flags/znode/znode.js';
 import { explainWildcard, findWildcard, hasWildcard } from '../../cli/hints/wildcard.js';
 import { reviewPlan } from '../../cli/shared/review-risks.js';
-import { describeRemovalCount } from '../../cli/render/znode.js';
+import { describeRemovalCount } from '../../cli/render/znode/znode.js';
 import { formatNodeCount, showNodeProgress } from '../../cli/terminal/node-progress.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { hasReason, ZkdError } from '../../errors.js';

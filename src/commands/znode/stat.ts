@@ -1,6 +1,6 @@
 import { pathArgument, readOnlyFlag } from '../../cli/flags/znode/znode.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
-import { renderStat } from '../../cli/render/znode.js';
+import { renderStat } from '../../cli/render/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

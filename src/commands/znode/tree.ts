@@ -1,6 +1,6 @@
 import { decodeFlag, limitFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode/znode.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
-import { renderTree } from '../../cli/render/tree.js';
+import { renderTree } from '../../cli/render/znode/tree.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { reportPartialAccess } from '../../cli/shared/partial-access.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,7 +1,7 @@
 import { childFlags } from '../../cli/flags/common/child.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { pathArgument, recursiveFlag } from '../../cli/flags/znode/znode.js';
-import { eventDocument, renderEvent, stateBytes } from '../../cli/render/znode-event.js';
+import { eventDocument, renderEvent, stateBytes } from '../../cli/render/znode/znode-event.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { warnIfChrootIsMissing } from '../../cli/target/missing-chroot.js';
 import type { ExitCodeName } from '../../exit-codes.js';

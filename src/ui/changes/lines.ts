@@ -1,5 +1,5 @@
 /** Produces the lines of a preview lazily, because only the first ones are shown. */
-import { describeParent } from '../../cli/render/znode.js';
+import { describeParent } from '../../cli/render/znode/znode.js';
 import type { RevertPlan } from '../../znodes/index.js';
 import type { PreviewLine } from './plan.js';
 

@@ -1,5 +1,5 @@
 /** Plans a new ACL for a znode or a tree, as `znode acl set` does. */
-import { renderTreeAclPlan } from '../../cli/render/acl.js';
+import { renderTreeAclPlan } from '../../cli/render/znode/acl.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../errors.js';
 import { cmd, type Advice } from '../../runtime/text/suggestion.js';

@@ -1,5 +1,5 @@
 /** Plans the deletion of a tree, as `znode rm --recursive` does. */
-import { describeRemovalCount } from '../../cli/render/znode.js';
+import { describeRemovalCount } from '../../cli/render/znode/znode.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { planTreeRemoval, removeTree } from '../../znodes/index.js';

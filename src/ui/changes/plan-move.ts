@@ -1,6 +1,11 @@
 /** Plans the move of a tree, as `znode mv --parents` does. */
-import { counterWarnings } from '../../cli/render/counters.js';
-import { describeAtomicity, describeMoveSteps, describeUnfinishedMove, MOVE_LIMITS } from '../../cli/render/move.js';
+import { counterWarnings } from '../../cli/render/znode/counters.js';
+import {
+  describeAtomicity,
+  describeMoveSteps,
+  describeUnfinishedMove,
+  MOVE_LIMITS,
+} from '../../cli/render/znode/move.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { applyMove, planMove, type CounterReport } from '../../znodes/index.js';

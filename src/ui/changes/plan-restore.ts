@@ -1,10 +1,10 @@
 /** Plans to bring back a deleted tree, as `znode restore --deleted` does. */
 import { findDeletionOf, planUndo } from '../../operations/history/index.js';
 import type { DataSource } from '../../operations/data/index.js';
-import { describeRaisedCounters } from '../../cli/render/counters.js';
-import { describeExceptions, listUndoWarnings } from '../../cli/render/undo-plan.js';
-import { describeStarts, undoCommand } from '../../cli/render/undo.js';
-import { describeRaisedVersions, versionWarnings } from '../../cli/render/versions.js';
+import { describeRaisedCounters } from '../../cli/render/znode/counters.js';
+import { describeExceptions, listUndoWarnings } from '../../cli/render/undo/undo-plan.js';
+import { describeStarts, undoCommand } from '../../cli/render/undo/undo.js';
+import { describeRaisedVersions, versionWarnings } from '../../cli/render/undo/versions.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { invalidValue } from '../../errors.js';
 import { absolutePath } from '../../znodes/index.js';

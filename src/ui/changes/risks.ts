@@ -1,5 +1,5 @@
 /** Decides what the web UI does about the risks of a plan. It refuses what the command refuses, and a few more. */
-import { describeRisk } from '../../cli/render/risks.js';
+import { describeRisk } from '../../cli/render/znode/risks.js';
 import { rejectionOf } from '../../cli/shared/review-risks.js';
 import { ZkdError } from '../../errors.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';

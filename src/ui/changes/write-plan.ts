@@ -1,7 +1,7 @@
 /** Rehearses and applies the plan of a copy or a restore. */
-import { counterWarnings, REUSED_NUMBERS } from '../../cli/render/counters.js';
-import { versionWarnings } from '../../cli/render/versions.js';
-import { describeUnfinished } from '../../cli/render/znode.js';
+import { counterWarnings, REUSED_NUMBERS } from '../../cli/render/znode/counters.js';
+import { versionWarnings } from '../../cli/render/undo/versions.js';
+import { describeUnfinished } from '../../cli/render/znode/znode.js';
 import { ZkdError } from '../../errors.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { rehearse, type CounterReport, type RevertPlan, type VersionReport } from '../../znodes/index.js';

@@ -1,6 +1,6 @@
 /** The feed for the history of a znode. */
 import { VersionReader, type PastChange, type PastValue } from '../../operations/history/index.js';
-import { ownerOfChange } from '../../cli/render/history.js';
+import { ownerOfChange } from '../../cli/render/undo/history.js';
 import { hasCode } from '../../errors.js';
 import { systemClock } from '../../runtime/async/retry-until.js';
 import { MIB } from '../../runtime/bytes.js';

@@ -1,5 +1,5 @@
 /** The feed for a single znode. */
-import { dataDocument, renderHex } from '../../cli/render/znode.js';
+import { dataDocument, renderHex } from '../../cli/render/znode/znode.js';
 import { messageOf } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { readDeclaration, readOwnersOf, type LookupContext } from '../../servers/sessions/index.js';

@@ -1,5 +1,5 @@
 /** Keeps the states of instances and delivered files true if they depend on secrets. */
-import { addressOf, noteOf, stateOf } from '../../cli/render/registration.js';
+import { addressOf, noteOf, stateOf } from '../../cli/render/services/registration.js';
 import { readDeliveryStatus } from '../../services/configuration/index.js';
 import type { Registration } from '../../services/registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';

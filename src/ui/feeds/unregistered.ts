@@ -1,5 +1,5 @@
 /** Warns about the containers that have no record, in the same cases as `containers ls`. */
-import { describeMissingRecord } from '../../cli/render/unregistered.js';
+import { describeMissingRecord } from '../../cli/render/services/unregistered.js';
 import type { LookupContext } from '../../servers/sessions/index.js';
 import { listServiceRows, type Listing, type LocalLookups, type Unregistered } from '../../services/registry/index.js';
 import type { UiContext } from '../context.js';

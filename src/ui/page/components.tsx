@@ -1,7 +1,7 @@
 /** Components that several views share. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { describeOwner } from '../../cli/render/owner.js';
+import { describeOwner } from '../../cli/render/sessions/owner.js';
 import { escapeLine } from '../../runtime/text/encode-text.js';
 import { urlDecodePath } from '../../runtime/text/url-decode.js';
 import type { Owner } from '../../servers/sessions/index.js';

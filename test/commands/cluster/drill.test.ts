@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { renderJunit } from '../../../src/cli/render/drill.js';
+import { renderJunit } from '../../../src/cli/render/cluster/drill.js';
 import { longestGap, notRunResult } from '../../../src/cluster/drill/scenarios.js';
 import { describeCurrentProcess } from '../../../src/cluster/observe/process-owner.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { ChangeDocument } from '../../../src/cli/render/undo-change.js';
+import type { ChangeDocument } from '../../../src/cli/render/undo/undo-change.js';
 import { isWithin } from '../../../src/znodes/index.js';
 import { parentPath } from '../../../src/zookeeper/index.js';
 import { ACCIDENTS, AccidentLedger, type Entry, type NodeState } from '../../support/worlds/accident-ledger.js';

@@ -1,6 +1,6 @@
 /** The files of a real server: its history, undoing a mistake as the manual describes, and point-in-time restores. */
 import { beforeAll, expect, it } from 'vitest';
-import type { HistoryDocument } from '../../../src/cli/render/history.js';
+import type { HistoryDocument } from '../../../src/cli/render/undo/history.js';
 import {
   OPEN_ACL,
   openSession,

@@ -1,7 +1,7 @@
 /** An ensemble `zk` on fakes, and an empty configuration folder, which is also the working directory. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { RemoteDocument } from '../../../src/cli/render/remotes.js';
+import type { RemoteDocument } from '../../../src/cli/render/target/remotes.js';
 import { createChangeWorld } from './change-world.js';
 
 export async function createRemoteWorld() {

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
-import { jsonParts } from '../../../src/cli/render/json-parts.js';
+import { jsonParts } from '../../../src/cli/render/common/json-parts.js';
 import { formatJson } from '../../../src/runtime/text/encode-text.js';
 
 describe('a JSON document that is written in parts', () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { describeOwner } from '../../../src/cli/render/owner.js';
+import { describeOwner } from '../../../src/cli/render/sessions/owner.js';
 import { identifyConnection, type Clients } from '../../../src/servers/sessions/index.js';
 
 const CONNECTION = { address: '10.0.0.9:4000', establishedAtMs: null };

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { renderLoad } from '../../../src/cli/render/top.js';
+import { renderLoad } from '../../../src/cli/render/cluster/top.js';
 import { PLAIN_STYLE } from '../../../src/cli/terminal/style.js';
 import type { LoadReport, MemberLoad, PathLoad } from '../../../src/operations/top/index.js';
 

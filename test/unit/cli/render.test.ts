@@ -4,10 +4,10 @@ import { parse } from 'yaml';
 import type { OutputFormat } from '../../../src/cli/flags/common/output.js';
 import type { ClusterSummary, ListedMember } from '../../../src/cluster/index.js';
 import type { Cluster, Member } from '../../../src/servers/health/status-document.js';
-import { clusterList, memberList, renderStatus, renderUp } from '../../../src/cli/render/cluster.js';
-import { listParts, renderTable, type ListView } from '../../../src/cli/render/list.js';
-import { nodeList } from '../../../src/cli/render/znode-list.js';
-import { describeParent, renderStat } from '../../../src/cli/render/znode.js';
+import { clusterList, memberList, renderStatus, renderUp } from '../../../src/cli/render/cluster/cluster.js';
+import { listParts, renderTable, type ListView } from '../../../src/cli/render/common/list.js';
+import { nodeList } from '../../../src/cli/render/znode/znode-list.js';
+import { describeParent, renderStat } from '../../../src/cli/render/znode/znode.js';
 import { asLine, loadStyle, PLAIN_STYLE } from '../../../src/cli/terminal/style.js';
 import type { Stat } from '../../../src/zookeeper/index.js';
 

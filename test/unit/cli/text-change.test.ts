@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { renderTextChange } from '../../../src/cli/render/text-change.js';
+import { renderTextChange } from '../../../src/cli/render/znode/text-change.js';
 import { PLAIN_STYLE } from '../../../src/cli/terminal/style.js';
 
 it('a change of a text leaves out the lines between two edits', () => {

@@ -1,6 +1,6 @@
 /** Fills in a template whose fields have been checked. Pure. */
 import { escapeField, formatJson } from '../../../runtime/text/encode-text.js';
-import { partsOf } from '../../render/list.js';
+import { partsOf } from '../../render/common/list.js';
 import { tableParts, type TableLayout } from '../../terminal/table.js';
 import type { Action, Template } from './syntax.js';
 

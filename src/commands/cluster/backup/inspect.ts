@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { string as stringArg } from '@oclif/core/args';
 import { readBackup, type BackupManifest } from '../../../operations/data/index.js';
 import { ZkdCommand } from '../../../cli/base/base-command.js';
-import { renderBackup } from '../../../cli/render/backup.js';
+import { renderBackup } from '../../../cli/render/cluster/backup.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 
 interface InspectResult {

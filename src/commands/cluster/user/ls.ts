@@ -1,6 +1,6 @@
 import { ClusterCommand } from '../../../cli/base/cluster-command.js';
 import { outputFlag } from '../../../cli/flags/common/output.js';
-import { userList } from '../../../cli/render/users.js';
+import { userList } from '../../../cli/render/cluster/users.js';
 import { isInRecord, isRemoval, listUsers, suggestRenewal, type User, type UserState } from '../../../cluster/index.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
 import { advice, cmd, uniqueSuggestions } from '../../../runtime/text/suggestion.js';

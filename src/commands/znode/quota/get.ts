@@ -2,7 +2,7 @@ import { SessionCommand } from '../../../cli/base/session-command.js';
 import { outputFlag } from '../../../cli/flags/common/output.js';
 import { superUserFlag } from '../../../cli/flags/target/super-user.js';
 import { znodePath } from '../../../cli/flags/znode/znode.js';
-import { quotaList } from '../../../cli/render/quota.js';
+import { quotaList } from '../../../cli/render/znode/quota.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
 import { listQuotas, noQuotaError, withQuotaStore, type Quota } from '../../../znodes/index.js';
 

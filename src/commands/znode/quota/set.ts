@@ -3,7 +3,7 @@ import { SessionCommand } from '../../../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../../cli/flags/target/super-user.js';
 import { pathArgument } from '../../../cli/flags/znode/znode.js';
-import { describeLimits, ENFORCEMENT_NOTE, exceededLimitWarnings } from '../../../cli/render/quota.js';
+import { describeLimits, ENFORCEMENT_NOTE, exceededLimitWarnings } from '../../../cli/render/znode/quota.js';
 import { changeQuota, type QuotaCommandResult } from '../../../cli/shared/change-quota.js';
 import { findServingEnsemble } from '../../../cli/target/find-ensemble.js';
 import { enforcesQuotas } from '../../../cluster/index.js';

@@ -1,6 +1,6 @@
 /** The busiest clients and top-level paths of the last interval. */
-import { formatLastOperation } from '../../../cli/render/operation.js';
-import { describeOwner } from '../../../cli/render/owner.js';
+import { formatLastOperation } from '../../../cli/render/sessions/operation.js';
+import { describeOwner } from '../../../cli/render/sessions/owner.js';
 import type { PathLoad, SessionLoad } from '../../../operations/top/index.js';
 import { Card, Empty, formatNumber, numberColumn, pathColumn, SessionLink, Table } from '../components.js';
 import { useFeed } from '../live.js';

@@ -1,5 +1,5 @@
 /** The doctor's findings, and the reasons why checks were skipped. */
-import { describeCauses, STATE_LABELS } from '../../../cli/render/conclusion.js';
+import { describeCauses, STATE_LABELS } from '../../../cli/render/doctor/conclusion.js';
 import type { CheckResult, MessageGroup } from '../../../operations/doctor/index.js';
 import { formatCount } from '../../../runtime/text/plural.js';
 import type { DataOf } from '../../protocol.js';

@@ -1,7 +1,7 @@
 /** The view of locks and elections: their holders, their queues, and the wait graph. */
 import type { Contender, ElectionState, LockState } from '../../../services/recipes/index.js';
 import { hasUnknownCandidates, hasUnknownWaiters, shortenName } from '../../../services/recipes/inspect/contender.js';
-import { describeOwner } from '../../../cli/render/owner.js';
+import { describeOwner } from '../../../cli/render/sessions/owner.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { linkTo, type Query } from '../address.js';
 import {

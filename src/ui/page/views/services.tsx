@@ -1,5 +1,5 @@
 /** The view of service instances, load balancers and delivered configuration. */
-import { shortenImage } from '../../../cli/render/image-column.js';
+import { shortenImage } from '../../../cli/render/common/image-column.js';
 import { linkTo, type Query } from '../address.js';
 import type { DataOf } from '../../protocol.js';
 import { useFeed } from '../live.js';

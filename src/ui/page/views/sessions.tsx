@@ -1,6 +1,6 @@
 /** The view of sessions, each with its container and its ephemeral znodes. The web UI's own sessions are left out. */
-import { shortenImage } from '../../../cli/render/image-column.js';
-import { describeOwner } from '../../../cli/render/owner.js';
+import { shortenImage } from '../../../cli/render/common/image-column.js';
+import { describeOwner } from '../../../cli/render/sessions/owner.js';
 import type { Contender, ElectionState, LockState } from '../../../services/recipes/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { urlDecodePath } from '../../../runtime/text/url-decode.js';

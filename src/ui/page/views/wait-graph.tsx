@@ -4,7 +4,7 @@
  */
 import type { Contender, LockState } from '../../../services/recipes/index.js';
 import { contenderName, shortenName } from '../../../services/recipes/inspect/contender.js';
-import { describeOwner } from '../../../cli/render/owner.js';
+import { describeOwner } from '../../../cli/render/sessions/owner.js';
 import { escapeLine } from '../../../runtime/text/encode-text.js';
 import type { DataOf } from '../../protocol.js';
 import { linkTo } from '../address.js';

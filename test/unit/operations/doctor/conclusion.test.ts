@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
-import { renderConclusion, renderOutage } from '../../../../src/cli/render/doctor.js';
+import { renderConclusion, renderOutage } from '../../../../src/cli/render/doctor/doctor.js';
 import type { Style } from '../../../../src/cli/terminal/style.js';
 import { createReport, mapAdvice, type Facts, type ServerFacts } from '../../../../src/operations/doctor/index.js';
 import { Unavailable, type ServerRuntime } from '../../../../src/servers/access/index.js';

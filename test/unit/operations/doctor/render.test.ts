@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { renderMetrics } from '../../../../src/cli/render/doctor-metrics.js';
-import { renderResults, renderSummary } from '../../../../src/cli/render/doctor.js';
+import { renderMetrics } from '../../../../src/cli/render/doctor/doctor-metrics.js';
+import { renderResults, renderSummary } from '../../../../src/cli/render/doctor/doctor.js';
 import type { Style } from '../../../../src/cli/terminal/style.js';
 import type { CheckResult } from '../../../../src/operations/doctor/index.js';
 import { HEALTHY, metricsWith } from '../../../support/doctor-facts.js';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { formatLog } from '../../../../src/zookeeper/files/transaction-log.js';
 import { chooseUndo, History } from '../../../../src/operations/history/index.js';
 import { parseLogPoint } from '../../../../src/operations/data/index.js';
-import { renderUndo } from '../../../../src/cli/render/undo.js';
+import { renderUndo } from '../../../../src/cli/render/undo/undo.js';
 import { snapshotOf, sourceWith, START_MS, stepsOf, type Step } from '../../../support/data-files.js';
 
 const app = stepsOf(0xan);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { describeOwner } from '../../../../src/cli/render/owner.js';
+import { describeOwner } from '../../../../src/cli/render/sessions/owner.js';
 import { ClientPodFinder } from '../../../../src/servers/kubernetes/client-pods.js';
 import { Kubectl } from '../../../../src/servers/kubernetes/kubectl.js';
 import { findClients, hostOf, identifyConnection } from '../../../../src/servers/sessions/index.js';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { renderDot } from '../../../../src/cli/render/wait-graph.js';
+import { renderDot } from '../../../../src/cli/render/sessions/wait-graph.js';
 import type { LockKind, LockState, QueuedNode } from '../../../../src/services/recipes/inspect/contender.js';
 import { buildWaitGraph, listContendedLocks } from '../../../../src/services/recipes/inspect/graph.js';
 
