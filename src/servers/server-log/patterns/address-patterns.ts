@@ -14,7 +14,7 @@ const CHECK_SERVER_LINE: LogFix = {
   ),
 };
 /** Matches a failure to listen on a port for peers. Before 3.6, the message does not contain the address. */
-const LISTEN_FAILED = String.raw`(?:Exception while listening(?: to address)?|Couldn't bind to) ?(?<address>[^\s(]+)?.*\n`;
+const LISTEN_FAILED = String.raw`(?:Exception while listening(?: to address)?|Couldn't bind to) ?(?<address>[^\s(]{1,300}(?![^\s(]))?.{0,500}\n`;
 
 export const ADDRESS_ROWS: readonly PatternRow[] = [
   {

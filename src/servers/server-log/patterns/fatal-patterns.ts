@@ -251,7 +251,7 @@ const FIX_JAVA_OPTIONS: LogFix = {
 const toJavaRelease = (classFileVersion: string): number => Number(classFileVersion) - 44;
 
 /** Matches the start of an entry about an error that ends the main thread. A server survives such errors elsewhere. */
-const MAIN_FAILED = String.raw`(?:^Exception in thread "main"|^Error: (?:LinkageError occurred while loading|Unable to initialize) main class| Thread Thread\[(?:#1,)?main,\S+ died)[^]*?`;
+const MAIN_FAILED = String.raw`(?:^Exception in thread "main"|^Error: (?:LinkageError occurred while loading|Unable to initialize) main class| Thread Thread\[(?:#1,)?main,\S+ died)[^]{0,5000}?`;
 
 const CLASS_ROWS: readonly PatternRow[] = [
   {

@@ -90,7 +90,7 @@ const CHECK_CERTIFICATES: LogFix = {
     "Check that the certificates of client and server have not expired, match their host names, and are in each other's trust store",
 };
 /** Matches a TLS error of a client. ZooKeeper does not log the client's address with it. */
-const CLIENT_TLS_ERROR = String.raw`Exception caught.*\n.*DecoderException: `;
+const CLIENT_TLS_ERROR = String.raw`Exception caught.{0,500}\n.{0,200}DecoderException: `;
 
 const CLIENT_ROWS: readonly PatternRow[] = [
   {
@@ -110,7 +110,7 @@ const CLIENT_ROWS: readonly PatternRow[] = [
   {
     kind: 'request-too-large',
     regex: new RegExp(
-      String.raw`(?:(?:Closing connection to|A message from) ${CLIENT_ADDRESS}(?: with advertised length of|.*\n.*Len error)|Len error) (?<bytes>\d+)`,
+      String.raw`(?:(?:Closing connection to|A message from) ${CLIENT_ADDRESS}(?: with advertised length of|.{0,500}\n.*Len error)|Len error) (?<bytes>\d+)`,
     ),
     accepts: isPlausibleLength,
     cause: ({ client, bytes }) =>

@@ -3,7 +3,7 @@ import { inNewContainer, replacingData } from '../../../runtime/text/suggestion.
 import { formatDetail, simplifyAddress, type LogFix, type LogPattern, type PatternRow } from './pattern.js';
 import { withSettings } from '../settings-fix.js';
 
-const CANNOT_CONNECT = String.raw`Cannot open (?:secure )?channel to (?<peer>\d+) at election address (?<address>\S+).*\n`;
+const CANNOT_CONNECT = String.raw`Cannot open (?:secure )?channel to (?<peer>\d+) at election address (?<address>\S+)(?!\S).{0,500}\n`;
 const REASON = String.raw`[\w.$]+: (?<reason>.*)`;
 
 const FIX_NAMES: LogFix = {
@@ -101,7 +101,7 @@ const ROWS: readonly PatternRow[] = [
   {
     kind: 'leader-unreachable',
     regex: new RegExp(
-      String.raw`(?:(?:retries|connectToLeader|initLimit) exceeded\. .*|tries=3, )connecting to (?<address>\S+).*\n${REASON}`,
+      String.raw`(?:(?:retries|connectToLeader|initLimit) exceeded\. .{0,200}|tries=3, )connecting to (?<address>\S+)(?!\S).{0,500}\n${REASON}`,
     ),
     cause: ({ address, reason }) =>
       `it cannot connect to the elected leader at ${simplifyAddress(address)}${formatDetail(reason)}`,
