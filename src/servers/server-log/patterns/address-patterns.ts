@@ -79,7 +79,7 @@ export const ADDRESS_ROWS: readonly PatternRow[] = [
 
 const LOOPBACK = String.raw`(?:127\.[\d.]+|\[?0:0:0:0:0:0:0:1\]?)`;
 const REMOTE_PEER = new RegExp(
-  String.raw`Cannot open .*channel to \d+ at election address \S*/(?!${LOOPBACK}:|0\.0\.0\.0:|<)`,
+  String.raw`Cannot open .{0,20}channel to \d+ at election address \S*/(?!${LOOPBACK}:|0\.0\.0\.0:|<)`,
 );
 /** Apache's log layout shows the client ports in a thread name. Other layouts show them only at startup. */
 const THREAD_WITHOUT_PORTS = /QuorumPeer\[myid=\d+\]\(plain=disabled\)\(secure=disabled\)/;

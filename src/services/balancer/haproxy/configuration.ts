@@ -71,7 +71,7 @@ export const reloadRelevantPart = (configuration: string): string =>
 /** Parses the servers out of a configuration. */
 export function parseServers(configuration: string): Server[] {
   const containers = parseContainerIds(configuration);
-  const lines = [...configuration.matchAll(/^\s*server (s\d+) (?:\[([^\]]+)\]|([^:\s]+)):(\d+) weight (\d+)$/gm)];
+  const lines = [...configuration.matchAll(/^[ \t]*server (s\d+) (?:\[([^\]\s]+)\]|([^:\s]+)):(\d+) weight (\d+)$/gm)];
   return lines.map(([, slot = '', bracketed, plain, port, weight]) => ({
     address: bracketed ?? plain ?? '',
     port: Number(port),
