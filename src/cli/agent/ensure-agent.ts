@@ -6,7 +6,7 @@ import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { advice } from '../../runtime/text/suggestion.js';
 import { AgentStore, identifyEngine, startDetachedAgent } from '../../services/registry/detached/index.js';
 import { findAgent, networkFilter, startAgentCommand, type AgentPresence } from '../../services/registry/index.js';
-import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { asEnsemble, connectStringOf, type Target } from '../target/target.js';
 import type { AgentHost, AgentRequest } from './agent-host.js';
 import { buildAgentInput, type AgentSubject } from './agent-input.js';
@@ -139,12 +139,15 @@ async function start(subject: AgentSubject, host: AgentHost, store: AgentStore):
 
 function reportAbsence(
   agent: AgentPresence,
-  { root, network, reportsAbsence }: AgentRequest,
+  { root, network, reportsAbsence, target }: AgentRequest,
   { output }: AgentHost,
 ): void {
   if (reportsAbsence) return;
   const filter = agent.isUserManaged || network === undefined ? agent.filter : networkFilter([network]);
-  const command = startAgentCommand(filter, { root });
+  // The command's own target may lack the chroot, as that of `cluster start` does.
+  const selected = connectStringOf(target);
+  const connect = selected?.chroot ? formatConnectString(selected) : undefined;
+  const command = startAgentCommand(filter, { root, connect });
   output.printWarningOnce(
     advice`No agent is running, so nothing will be registered in ${root}. To start one: ${command}`,
   );

@@ -6,6 +6,9 @@ import { parseKey } from '../../services/configuration/index.js';
 /** Text before the first `=` that is clearly part of a value: an option, a URL, JSON, XML or a line of a file. */
 const START_OF_VALUE = /^[-<]|:\/\/|[/:].*\?|^[{[]\s*["{[]|\n/;
 
+/** A key may have these characters, but a command, a query or a connection string is more likely. */
+const UNLIKE_A_KEY = /[\s;{]/;
+
 const SET_FORMS = [cmd`zkd config set APP KEY=VALUE`, cmd`zkd config set APP/KEY VALUE`];
 
 /** `key` is in its standard form, in which a slash follows the application. */
@@ -77,11 +80,23 @@ function isValidKey(name: string): boolean {
 /** Returns whether the only word after an application is a value. The padding of Base64 is no assignment. */
 function isValue(word: string): boolean {
   if (!looksLikeAssignment(word)) return true;
-  if (Buffer.from(word, 'base64').toString('base64') !== word) return false;
-  if (word.endsWith('==')) return true;
-  const hasBothCases = /[a-z]/.test(word) && /[A-Z]/.test(word);
-  if (!hasBothCases) return false;
-  throw new ZkdError('usage', 'The last argument may be a key with an empty value, or a value in Base64', {
-    suggestions: ["To empty a key, pass APP/KEY and ''", 'To store Base64, pass APP/KEY and the value, or use --file'],
+  if (isBase64(word) && word.endsWith('==')) return true;
+  const [name = ''] = word.split('=', 1);
+  // A word that ends with a space has an error of its own.
+  if (!UNLIKE_A_KEY.test(name.trimEnd()) && !endsWithBase64(word)) return false;
+  throw new ZkdError('usage', 'The last argument may be KEY=VALUE, or a value that contains "="', {
+    suggestions: [
+      'To set a key, pass APP/KEY and the value',
+      'To store the whole argument as the value of APP itself, use --file',
+    ],
   });
+}
+
+const isBase64 = (text: string): boolean => Buffer.from(text, 'base64').toString('base64') === text;
+
+/** Recognizes padded Base64, also after a label such as `base64:`. Few keys have both cases and the right length. */
+function endsWithBase64(word: string): boolean {
+  const text = word.slice(word.lastIndexOf(':') + 1);
+  if (!text.endsWith('=') || !isBase64(text)) return false;
+  return text.endsWith('==') || (/[a-z]/.test(text) && /[A-Z]/.test(text));
 }

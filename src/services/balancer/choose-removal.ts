@@ -39,11 +39,11 @@ export async function chooseBalancer(
   scope: RemovalScope,
 ): Promise<{ readonly balancer: Balancer } | NoBalancer> {
   const balancers = await findBalancers(engine);
-  const isOwnFallback = ({ name, creation }: Balancer): boolean =>
-    creation.registry.cluster === scope.cluster && defaultNameOf(name, creation) === nameOrService;
-  const named = balancers.find(isOwnFallback) ?? balancers.find(({ name }) => name === nameOrService);
+  const named =
+    (await findOwnFallback(engine, balancers, nameOrService, scope)) ??
+    balancers.find(({ name }) => name === nameOrService);
   if (named) {
-    const isSpared = hasSharedName(named, scope) && (await selectInScope(engine, [named], scope)).length === 0;
+    const isSpared = hasSharedName(named) && (await selectInScope(engine, [named], scope)).length === 0;
     return isSpared ? describeSpared(nameOrService, named.creation.service, [named], scope) : { balancer: named };
   }
   const ofService = balancers.filter(({ creation }) => creation.service === nameOrService);
@@ -56,9 +56,22 @@ export async function chooseBalancer(
   throw new ZkdError('usage', message, { details: { balancers: names } });
 }
 
-/** Whether the selected ensemble would call its own balancer by the same name. */
-function hasSharedName({ name, creation }: Balancer, { cluster }: RemovalScope): boolean {
-  return cluster !== undefined && creation.registry.cluster !== null && name === containerNameOf(creation.service);
+/** Finds the selected ensemble's balancer that would have this name without the fallback. */
+async function findOwnFallback(
+  engine: Engine,
+  balancers: readonly Balancer[],
+  defaultName: string,
+  { cluster, connect, unmanaged }: RemovalScope,
+): Promise<Balancer | undefined> {
+  const renamed = balancers.filter(({ name, creation }) => defaultNameOf(name, creation) === defaultName);
+  if (renamed.length === 0) return undefined;
+  const selected = cluster ?? (await locateServers(engine, { connect, unmanaged })).cluster;
+  return renamed.find(({ creation }) => creation.registry.cluster === selected);
+}
+
+/** Whether any other ensemble would call its own balancer by the same name. */
+function hasSharedName({ name, creation }: Balancer): boolean {
+  return creation.registry.cluster !== null && name === containerNameOf(creation.service);
 }
 
 async function selectInScope(engine: Engine, balancers: Balancer[], scope: RemovalScope): Promise<Balancer[]> {

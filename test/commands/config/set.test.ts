@@ -29,7 +29,7 @@ describe('config set APP KEY=VALUE', () => {
     expect(stdout).toMatch(/LOG_LEVEL: created.*db.url: changed.*color: already has this value/s);
   });
 
-  it.each(['Logging:Level', 'level-*', 'log level', 'db@url'])('takes %j for a key', async (key) => {
+  it.each(['Logging:Level', 'level-*', 'db@url'])('takes %j for a key', async (key) => {
     expect(await world.run('set', ['blog', `${key}=debug`])).toMatchObject({ exitCode: 0 });
     expect([textOf(`/config/blog/${key}`), textOf('/config/blog')]).toEqual(['debug', '']);
   });
@@ -62,6 +62,8 @@ describe('config set APP KEY=VALUE', () => {
     'shop color=red size=hidden --version 0',
     'shop color=hidden --file -',
     'shop YWJjZGU=',
+    'shop base64:YWJjZA==',
+    'shop jdbc:h2:hidden;MODE=MySQL',
     'shop =hidden',
     'shop a..hidden=1',
     'shop .a=hidden',

@@ -22,9 +22,9 @@ export async function createTwoJobWorld() {
     await base.up({ name: cluster, explicitSettings: { size: 1, clientPort: 'auto' } });
 
     /** Runs a line such as `containers:logs web`. */
-    function run(line: string, through: Engine = engine) {
+    function run(line: string, through: Engine = engine, env: NodeJS.ProcessEnv = { ZKD_CLUSTER: cluster }) {
       const [id = '', ...argv] = line.split(' ');
-      return runCommand(id, argv, { ...base, engine: through, znodes }, { env: { ZKD_CLUSTER: cluster } });
+      return runCommand(id, argv, { ...base, engine: through, znodes }, { env });
     }
 
     async function succeed(line: string, through?: Engine) {

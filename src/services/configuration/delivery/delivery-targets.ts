@@ -168,7 +168,7 @@ const notRegisteredError = (service: string): ZkdError =>
   });
 
 const otherEnsembleError = (service: string, id: string): ZkdError =>
-  new ZkdError('not-found', `Instance "${id}" of service "${service}" is a container of another ensemble`, {
+  new ZkdError('not-found', `Instance "${id}" of service "${service}" is a container of another ensemble or registry`, {
     details: { service, id },
   });
 

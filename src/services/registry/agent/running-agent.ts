@@ -29,11 +29,12 @@ import { readStoredRules } from './stored-rules.js';
  */
 export function startAgentCommand(
   filter: ContainerFilter,
-  { root = DEFAULT_ROOT, cluster }: { readonly root?: string; readonly cluster?: string } = {},
+  { root = DEFAULT_ROOT, cluster, connect }: Partial<Record<'root' | 'cluster' | 'connect', string>> = {},
 ): Advice {
   const rootFlag = root === DEFAULT_ROOT ? [] : ['--root', root];
   const clusterFlag = cluster === undefined ? [] : ['--cluster', cluster];
-  return cmd`zkd containers agent --explicit --detach ${filterFlags(filter)} ${rootFlag} ${clusterFlag}`;
+  const connectFlag = connect === undefined ? [] : ['--connect', connect];
+  return cmd`zkd containers agent --explicit --detach ${filterFlags(filter)} ${rootFlag} ${clusterFlag} ${connectFlag}`;
 }
 
 export const describeAgentWait = (filter: ContainerFilter): Advice =>

@@ -138,7 +138,7 @@ function findObstacle(
 }
 
 const withNetworkFix = (loss: string): string =>
-  `${loss}: connect it with "zkd containers start", or all services and balancers with "zkd cluster start --services"`;
+  `${loss}: connect it with "zkd containers start SERVICE", or all services and balancers with "zkd cluster start --services"`;
 
 /** Returns the omissions of the services that a container names, but for which it has no eligible port. */
 function listWithoutPort(

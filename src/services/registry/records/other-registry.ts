@@ -12,14 +12,14 @@ export interface RegistryRules extends RegistryIdentity {
 }
 
 /** Names the other root for which `containers run` has created a container, if there is one. */
-export function describeOtherRoot({ labels }: ContainerDetails, root: string): string | undefined {
+function describeOtherRoot({ labels }: ContainerDetails, root: string): string | undefined {
   const ownRoot = RUN_LABEL in labels ? labels[OWNER_LABEL.root] : undefined;
   return ownRoot === undefined || ownRoot === root ? undefined : `root ${ownRoot}`;
 }
 
 /**
- * Names the other chroot or root for which a container was created. To the user's agent, the default root proves
- * nothing, because users may pass `--root` only to the agent.
+ * Names the other chroot or root for which a container was created. To the user's agent, the default root and a
+ * missing chroot prove nothing, because users may pass `--root` or a chroot only to the agent.
  */
 export function describeOtherRegistry(
   container: ContainerDetails,
@@ -28,7 +28,8 @@ export function describeOtherRegistry(
 ): string | undefined {
   if (hasOtherChroot(owner, rules)) {
     const chroot = owner.connect?.chroot;
-    return chroot ? `chroot ${chroot}` : 'the registry without a chroot';
+    if (chroot) return `chroot ${chroot}`;
+    if (rules.isAutomatic) return 'the registry without a chroot';
   }
   if (!rules.isAutomatic && container.labels[OWNER_LABEL.root] === DEFAULT_ROOT) return undefined;
   return describeOtherRoot(container, rules.root);

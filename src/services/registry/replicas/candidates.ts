@@ -16,7 +16,7 @@ import {
 import type { EngineView, Registration } from '../records/join-containers.js';
 import { isInstanceOf } from '../records/container-services.js';
 import { mayBelongToService } from '../records/labels.js';
-import { describeOtherRegistry, describeOtherRoot } from '../records/other-registry.js';
+import { describeOtherRegistry } from '../records/other-registry.js';
 import { hasKnownServers, OWNER_LABEL, ownershipOf, type RegistryIdentity } from '../records/ownership.js';
 
 /** Why a container is no candidate, although no rule of the agent excludes it. */
@@ -92,13 +92,10 @@ export async function findCandidates(
   const connect = selected.connect ?? { servers: [], chroot: session.chroot };
   const registry = { ...selected, connect, root };
   const rules = { ...registry, advertise, network, isAutomatic, filter: agent.filter };
-  // If the service has replicas for this very root, those of the default root are another deployment.
-  const hasOwnReplicas = inspected.some((container) => isCreatedFor(container, selected, root));
   for (const container of inspected) {
     const owner =
       describeOtherOwner(container, selected) ??
-      describeOtherRegistry(container, ownerOf(container, selected), registry) ??
-      (hasOwnReplicas ? describeOtherRoot(container, root) : undefined);
+      describeOtherRegistry(container, ownerOf(container, selected), registry);
     // A record outweighs the filter and the container's network, but not its owner, because a restore can copy records.
     if (isRegistered(container) && owner === undefined) continue;
     const exclusion = owner === undefined ? findExclusion(container, rules)?.cause : `it belongs to ${owner}`;

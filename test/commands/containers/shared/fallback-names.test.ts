@@ -151,6 +151,17 @@ describe('a balancer', () => {
     await world.b.succeed('lb:rm zkd-lb-web --force --cluster a');
   });
 
+  it('is found by its default name through ZKD_CONNECT too', async () => {
+    await world.a.succeed('lb:up web');
+    await world.b.succeed('lb:up web');
+    const { stdout } = await world.b.succeed('cluster:inspect --format {{.connect}}');
+    const env = { ZKD_CONNECT: stdout.trim() };
+    for (const exitCode of [0, 3]) {
+      expect(await world.b.run('lb:rm zkd-lb-web --force', world.engine, env)).toMatchObject({ exitCode });
+      expect(await world.listNames()).toEqual(['zkd-lb-web']);
+    }
+  });
+
   it.each(['--name zkd-lb-web', '--network zkd-a'])('gets no other name with %s', async (flag) => {
     await world.a.succeed('lb:up web');
     expect(await world.b.run(`lb:up web ${flag}`)).toMatchObject({ exitCode: 4 });

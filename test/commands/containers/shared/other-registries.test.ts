@@ -35,11 +35,12 @@ it.each([
   'containers:start web --root /staging',
   'containers:restart web --root /staging',
   'config:sync shop --service web --path /app.env --registry /staging',
-])('%s takes only the replicas of that root, even if others have a record', async (line) => {
+])('%s takes the replicas that the agent of that root takes', async (line) => {
   await world.succeed('config:set shop/color blue');
   await world.succeed(`${RUN} --name staging --root /staging`);
   await world.succeed('containers:agent --once --explicit --root /staging');
   const { stdout } = await world.succeed(`${line} --dry-run`);
-  expect(stdout).toContain('staging');
-  expect(stdout).not.toMatch(/prod|chroot|web-1/);
+  expect(await listRegistered('/staging')).toMatch(/^(staging\nweb-1|web-1\nstaging)\n$/);
+  for (const name of ['staging', 'web-1']) expect(stdout).toContain(name);
+  expect(stdout).not.toMatch(/prod|chroot/);
 });
