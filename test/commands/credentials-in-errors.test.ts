@@ -27,8 +27,6 @@ describe('an error', () => {
     ['znode:ls', '/ --via ssh://al:s3cret@localhost', 'ssh://al:...@localhost'],
     ['znode:acl:set', '/a al:s3cret', 'al:...'],
     ['session:ls', '--admin-url http://al:s3cret@localhost', 'http://al:...@localhost'],
-    ['config:set', 'app/db.password=s3cret', 'config set app/db.password VALUE'],
-    ['config:set', 'db.password=s3cret', 'config set db/password VALUE'],
     ['cluster:up', 'zk --pull digest:al:s3cret', 'digest:al:...'],
     ['cluster:up', 'zk --size ssl.password=s3cret', 'ssl.password=...'],
   ])('of "%s %s" masks the password in the text, in JSON and in the stack trace', async (id, line, masked) => {

@@ -62,7 +62,7 @@ it.each([
 
 it('suggests each command after a swapped, doubled or missing letter', () => {
   // Without its "r", `start` is the name of another command.
-  for (const command of commands.filter((name) => /\w{5}$/.test(name) && name !== 'cluster start')) {
+  for (const command of commands.filter((name) => /\w{5}$/.test(name) && !name.endsWith(' start'))) {
     const typos = ['$2$1$3', '$1$2$2$3', '$1$3'].map((typo) => command.replace(/(\w)(\w)(\w)$/, typo));
     for (const typo of typos) expect(findSimilarCommands(typo, commands), typo).toContain(command);
   }

@@ -4,7 +4,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { parseKey } from '../../services/configuration/index.js';
 
 /** Text before the first `=` that is clearly part of a value: an option, a URL, JSON, XML or a line of a file. */
-const START_OF_VALUE = /^[-<]|:\/\/|[/:].*\?|^[{[]\s*["{[]|\n/;
+const START_OF_VALUE = /^[-<]|:\/\/|[/:][^/:?]*\?|^[{[]\s*["{[]|\n/;
 
 /** A key may have these characters, but a command, a query or a connection string is more likely. */
 const UNLIKE_A_KEY = /[\s;{]/;

@@ -1,5 +1,6 @@
 /** Every command keeps the rules of the contract for flags, help and examples. */
 import { describe, expect, it } from 'vitest';
+import { LIST_OF_CHANGE } from '../../../src/cli/output/template/commands.js';
 import { flagsOf, loadCommands, type CommandClass } from '../../support/commands.js';
 
 const commands = [...(await loadCommands())];
@@ -69,7 +70,8 @@ describe.each(commands)('%s', (id, command) => {
 
   it('has examples that name this command and known long flags', () => {
     const negated = flags.flatMap(([name, flag]) => ('allowNo' in flag && flag.allowNo ? [`--no-${name}`] : []));
-    const known = [...flags.map(([name]) => `--${name}`), ...negated, '--json'];
+    const template = id.replaceAll(':', ' ') in LIST_OF_CHANGE ? ['--format'] : [];
+    const known = [...flags.map(([name]) => `--${name}`), ...negated, '--json', ...template];
     for (const { command: text } of examplesOf(command)) {
       const words = argvOf(text);
       const rest = words.splice(id.split(':').length);

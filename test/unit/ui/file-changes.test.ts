@@ -164,7 +164,7 @@ describe('an import', () => {
     ['lacks its last line', (file: Buffer) => file.subarray(0, file.lastIndexOf('{"end"')), /truncated/],
     ['has an invalid record', (file: Buffer) => Buffer.from(String(file).replace('"/b"', '"b"')), /Line 4/],
     ['is truncated gzip', (file: Buffer) => gzipSync(file).subarray(0, -4), /compressed export is truncated/],
-    ['is gzipped twice', (file: Buffer) => gzipSync(gzipSync(file)), /neither UTF-8/],
+    ['is gzipped twice', (file: Buffer) => gzipSync(gzipSync(file)), /not valid UTF-8/],
     ['is empty', () => Buffer.alloc(0), /empty/],
   ])('changes nothing if the file %s', async (_, damage, cause) => {
     await expect(preview('import', '/copy', damage(await exportOf('/app')))).rejects.toThrow(cause);

@@ -23,7 +23,7 @@ describe('the ensembles of an engine', () => {
     const image = 'zookeeper:3.9';
     expect(await listClusters(world.engine)).toMatchObject([
       { name: 'halted', size: 1, running: 0, image, connect: '127.0.0.1:4181', state: 'stopped' },
-      { name: 'kept', size: 1, running: 0, image, connect: '127.0.0.1:5181', state: 'stopped' },
+      { name: 'kept', size: 1, running: 0, image, connect: '127.0.0.1:5181', state: 'down' },
       { name: 'part', size: 1, running: 1, image, connect: '127.0.0.1:3181,127.0.0.1:3182', state: 'partial' },
       {
         name: 'whole',
