@@ -324,6 +324,7 @@ describe('the examples in the help', () => {
     expect(output).not.toContain('Error:');
     // The drain would survive the record, and affect the next examples.
     if (line.includes(' drain ')) await succeed(['containers', 'undrain', app.name], only);
+    if (line.includes('containers stop ')) await docker('start', app.name);
     if (line.includes('--once')) {
       // Containers of other tests on this engine may be impossible to register.
       const { problems } = JSON.parse(stdout) as { readonly problems: readonly { readonly container: string }[] };

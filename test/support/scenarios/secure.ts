@@ -134,6 +134,8 @@ export function testSecuring(image: string, size: 1 | 3): void {
       app,
       '--user-files',
       fileOf('shop', ''),
+      // An agent would add its znodes to the root.
+      '--no-agent',
       '--',
       'sleep',
       '600',
