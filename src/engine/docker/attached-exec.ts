@@ -5,10 +5,10 @@
  * environment variable.
  */
 import { randomBytes } from 'node:crypto';
-import type { Duplex } from 'node:stream';
+import { Readable, type Duplex } from 'node:stream';
 import { retryWhile } from '../../runtime/async/retry-until.js';
 import type { DockerClient } from './client.js';
-import { isApiError, toZkdError, ignoreApiError } from './errors.js';
+import { EngineApiError, isApiError, toZkdError, ignoreApiError } from './errors.js';
 import type { EngineOperation } from './errors.js';
 import { createExec, waitForExitCode, runExec, type Exec } from './exec.js';
 import SIGNAL_SCRIPT from './signal-command.sh';
@@ -16,13 +16,14 @@ import { readFrames } from './streams.js';
 import type { AttachedExec, AttachedExecOptions, ExecExitStatus, OutputChunk, TerminalSize } from '../engine.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
+const UNKNOWN_USER = /^unable to find (?:user|group) .*: no matching entries/;
 /**
  * These match the engine's messages for a command that cannot be started. The engine writes them to the command's
  * output, and reports exit code 126 or, in podman, 127.
  */
 const START_FAILURES = [
   /^OCI runtime exec failed: |^starting container process caused|^exec failed: /i,
-  /^unable to find (?:user|group) .*: no matching entries/,
+  UNKNOWN_USER,
   // Podman starts like many programs do, so the end of its message has to match too.
   /^Error: .*: OCI (?:runtime|permission denied)/s,
 ];
@@ -55,6 +56,32 @@ const isNotStartedYet = (error: unknown): boolean =>
  * errors of `operation`.
  */
 export async function startAttachedExec(
+  docker: DockerClient,
+  id: string,
+  options: AttachedExecOptions,
+  operation: EngineOperation,
+): Promise<AttachedExec> {
+  try {
+    return await attach(docker, id, options, operation);
+  } catch (error) {
+    // Podman rejects the request, instead of writing this error to the output.
+    if (error instanceof EngineApiError && UNKNOWN_USER.test(error.engineMessage))
+      return failedToStart(error.engineMessage);
+    throw error;
+  }
+}
+
+const failedToStart = (startError: string): AttachedExec => ({
+  output: Readable.from([]),
+  write: () => Promise.resolve(),
+  endInput: () => undefined,
+  resize: () => Promise.resolve(),
+  signal: () => Promise.resolve(false),
+  end: () => Promise.resolve({ exitCode: 126, startError }),
+  close: () => undefined,
+});
+
+async function attach(
   docker: DockerClient,
   id: string,
   options: AttachedExecOptions,

@@ -51,6 +51,12 @@ it.each([
   for (const terminal of [undefined, TERMINAL]) expect(await run({ command: [program], terminal })).toEqual(expected);
 });
 
+it.each(['nobody2', '0:nogroup2'])('the unknown user %s has no output, and exits with 126', async (user) => {
+  const expected = { output: '', exitCode: 126, startError: expect.stringMatching(/^unable to find /) as string };
+  for (const terminal of [undefined, TERMINAL])
+    expect(await run({ command: ['true'], user, terminal })).toEqual(expected);
+});
+
 it('a command starts with the size of its terminal', async () => {
   expect(await run({ command: ['stty', 'size'], terminal: TERMINAL })).toMatchObject({ output: '17 91\r\n' });
 });
