@@ -50,6 +50,8 @@ export interface LogOptions {
   readonly since?: number | string;
   /** Few lines are expected after an exact `since`, so they are searched from the end of the log. */
   readonly isNearEnd?: boolean;
+  /** An exact `since` must not cut a line, so that all reads return the same lines. This is slower on podman. */
+  readonly needsWholeLines?: boolean;
   readonly signal?: AbortSignal;
 }
 

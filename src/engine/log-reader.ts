@@ -32,7 +32,7 @@ export async function* readLogFrom(
   engine: Engine,
   id: string,
   position: LogPosition,
-  { postponesUnfinished = false, ...options }: LogReadOptions,
+  { postponesUnfinished = false, needsWholeLines = true, ...options }: LogReadOptions,
 ): Lines {
   async function* keepNew(lines: Lines): Lines {
     for await (const line of lines) {
@@ -45,17 +45,18 @@ export async function* readLogFrom(
     }
   }
 
+  const read = (request: LogOptions): Lines => engine.logs(id, { ...request, needsWholeLines });
   const { tail, follow = false, signal } = options;
   const { since } = position;
   position.reopen();
-  if (since !== undefined) return yield* keepNew(engine.logs(id, { follow, signal, since, isNearEnd: true }));
-  if (follow) return yield* keepNew(engine.logs(id, { ...options, isNearEnd: true }));
-  if (tail === undefined || tail > MAX_BUFFERED_LINES) return yield* keepNew(engine.logs(id, options));
+  if (since !== undefined) return yield* keepNew(read({ follow, signal, since, isNearEnd: true }));
+  if (follow) return yield* keepNew(read({ ...options, isNearEnd: true }));
+  if (tail === undefined || tail > MAX_BUFFERED_LINES) return yield* keepNew(read(options));
   // More than the tail is read, because Docker counts each part of a long line, and because the position has to count
   // all lines that have the time of the last one.
   for (let count = tail + LEADING_LINES; ; count *= GROWTH_FACTOR) {
     const extent: Extent = { lines: 0, maxParts: 0, firstTime: '', lastTime: '' };
-    const lines = await takeLast(keepNew(measure(engine.logs(id, { ...options, tail: count }), extent)), tail);
+    const lines = await takeLast(keepNew(measure(read({ ...options, tail: count }), extent)), tail);
     const hasEarlierLine = extent.lines > tail && extent.firstTime < extent.lastTime;
     const isEntireLog = extent.maxParts < count;
     if (hasEarlierLine || isEntireLog) return yield* lines;

@@ -13,25 +13,39 @@ const TAILS = [1000, 30_000];
 const PODMAN_WITH_BROKEN_TAIL = /^(?:3|4\.[0-6])\./;
 
 export async function* readContainerLog(docker: DockerClient, id: string, options: LogOptions): Lines {
-  const { follow = false, tail, since, isNearEnd = false } = options;
-  // Podman splits lines anywhere, and only its own API sends frames for a terminal.
-  const needsLibpod = docker.isPodman && (await docker.getContainer(id).inspect()).Config.Tty;
-  const open: OpenLog = (request) => docker.openLog(needsLibpod ? 'libpod/container' : 'container', id, request);
-  const canTail = !PODMAN_WITH_BROKEN_TAIL.test(docker.podmanVersion ?? '');
-  // Podman loses the lines that are written while it reads a tail.
-  const tails = docker.isPodman ? [] : TAILS;
-  const start = isNearEnd && typeof since === 'string' ? parseLogTime(since)?.time : undefined;
-  if (start !== undefined && tail === undefined) yield* readEnd(open, { start, follow, tails });
-  else if (tail !== undefined && !canTail && !follow) yield* await takeLast(await open({ since }), tail);
+  if (docker.isPodman) return yield* readPodmanLog(docker, id, options);
+  const { follow = false, tail, isNearEnd = false } = options;
+  const open: OpenLog = (request) => docker.openLog('container', id, request);
+  const start = isNearEnd ? findExactStart(options) : undefined;
+  if (start !== undefined && tail === undefined) yield* readEnd(open, start, follow);
   else yield* await open(options);
 }
 
+/**
+ * Podman stores each write of a program with its own time, so its `since` may cut a line. For whole lines, they are
+ * selected here instead. A tail is no shortcut, because podman loses the lines that are written while it reads one.
+ */
+async function* readPodmanLog(docker: DockerClient, id: string, options: LogOptions): Lines {
+  const { follow = false, tail, needsWholeLines = false } = options;
+  // Only podman's own API sends frames for a terminal.
+  const { Tty } = (await docker.getContainer(id).inspect()).Config;
+  const ownTail = !follow && PODMAN_WITH_BROKEN_TAIL.test(docker.podmanVersion ?? '') ? tail : undefined;
+  const start = needsWholeLines ? findExactStart(options) : undefined;
+  const lines = await docker.openLog(Tty ? 'libpod/container' : 'container', id, {
+    follow,
+    tail: ownTail === undefined ? tail : undefined,
+    since: start === undefined ? options.since : undefined,
+  });
+  const selected = start === undefined ? lines : skipUntil(lines, start);
+  yield* ownTail === undefined ? selected : await takeLast(selected, ownTail);
+}
+
+const findExactStart = ({ since }: LogOptions): string | undefined =>
+  typeof since === 'string' ? parseLogTime(since)?.time : undefined;
+
 /** Yields the log from its first line at or after `start`, out of the shortest tail that begins before that line. */
-async function* readEnd(
-  open: OpenLog,
-  { start, follow, tails }: { start: string; follow: boolean; tails: readonly number[] },
-): Lines {
-  for (const tail of tails) {
+async function* readEnd(open: OpenLog, start: string, follow: boolean): Lines {
+  for (const tail of TAILS) {
     const lines = await open({ follow, tail });
     try {
       const first = await lines.next();
@@ -41,7 +55,7 @@ async function* readEnd(
       await lines.return();
     }
   }
-  // Podman rounds `since`, and leaves out a line that has exactly this time.
+  // The request starts earlier, so that it does not depend on how the engine rounds `since`.
   const since = Math.floor(Date.parse(start) / 1000) - 1;
   yield* skipUntil(await open({ follow, since }), start);
 }

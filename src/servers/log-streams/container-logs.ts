@@ -33,7 +33,8 @@ export async function* readContainerLogs<Line extends LogLine>(
   async function* readExistingLog(container: ContainerSummary, lineCount: number | undefined): AsyncIterable<Line> {
     const position = new LogPosition();
     positions.set(container.id, position);
-    const options = { tail: lineCount, since, signal, postponesUnfinished: follow && container.state === 'running' };
+    const postponesUnfinished = follow && container.state === 'running';
+    const options = { tail: lineCount, since, signal, postponesUnfinished, needsWholeLines: follow };
     try {
       for await (const line of readLogFrom(engine, container.id, position, options))
         yield group.toLine(line, container);

@@ -9,6 +9,8 @@ const NAME = `zkdtest-${process.pid}-logs`;
 const LOGS = ['containers', 'logs', NAME, '--cluster', NAME, '--json'];
 const WAIT = 'while :; do sleep 0.1; done';
 const LONG_LINE = 'x'.repeat(40_000);
+/** Puts the parts of a line into seconds that are not adjacent. */
+const PAUSE_SECONDS = 2;
 const PATIENT = { timeout: 30_000 };
 
 interface Line {
@@ -27,6 +29,11 @@ function testLogs(findEnv: () => Readonly<Record<string, string>>): void {
   const run = (script: string, ...flags: string[]): Promise<string> =>
     docker('run', '-d', '--name', NAME, '--network=none', '--user=0', '--entrypoint=sh', ...flags, IMAGE, '-c', script);
   const awaitLogged = (text: string) => expect.poll(() => docker('logs', NAME), PATIENT).toContain(text);
+  /** Podman may ignore a start that directly follows the end of the log. */
+  async function startAgain(): Promise<void> {
+    await docker('wait', NAME);
+    await docker('start', NAME);
+  }
   const read = async (...flags: string[]): Promise<Line[]> =>
     parse(`${(await zkd([...LOGS, ...flags], { env: findEnv() })).stdout.trimEnd()}\n`);
 
@@ -66,8 +73,31 @@ function testLogs(findEnv: () => Readonly<Record<string, string>>): void {
     await until('started');
     await docker('kill', '--signal', 'HUP', NAME);
     await until('saving');
-    await docker('start', NAME);
+    await startAgain();
     expect(await until('second')).toEqual(['started', 'saving', 'first', 'second']);
+  });
+
+  it('repeats nothing after a line that was written in two steps', async () => {
+    await run(`trap "echo new" HUP; printf loading; sleep ${PAUSE_SECONDS}; printf ' done\\nready\\n'; ${WAIT}`);
+    await awaitLogged('ready');
+    const until = follow();
+    await until('ready');
+    await docker('kill', '--signal', 'HUP', NAME);
+    expect(await until('new')).toEqual(['loading done', 'ready', 'new']);
+  });
+
+  it('repeats nothing after several restarts in the middle of a line', async () => {
+    const count = 'echo >>/runs; n=$(wc -l </runs)';
+    await run(`${count}; trap "exit" HUP; printf "run$n\\nhalf$n"; ${WAIT}`);
+    const until = follow();
+    for (const number of [1, 2, 3]) {
+      if (number > 1) await startAgain();
+      await until(`run${number}`);
+      await docker('exec', NAME, 'sleep', String(PAUSE_SECONDS));
+      await docker('kill', '--signal', 'HUP', NAME);
+      await until(`half${number}`);
+    }
+    expect(await until('half3')).toEqual(['run1', 'half1', 'run2', 'half2', 'run3', 'half3']);
   });
 
   it.each([[[]], [['--tty']]])('prints a long line whole, with its time in UTC, with %j', async (flags) => {

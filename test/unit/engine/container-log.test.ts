@@ -60,6 +60,18 @@ describe('a log that is read again', () => {
     expect(tails).toEqual([undefined, undefined]);
   });
 
+  it('has no rest of a line that podman has stored in parts on both sides of `since`', async () => {
+    const log: Entry[] = [
+      [at(0), 'loading'],
+      [at(5000), ' done\n'],
+      [at(5000), 'ready\n'],
+    ];
+    const { read } = open(log, '5.8.2');
+    expect(await read({ since: at(3000) })).toEqual(['ready']);
+    log.push([at(5000), 'new\n']);
+    expect(await read({ follow: true })).toEqual(['new']);
+  });
+
   it('loses nothing if more lines have arrived than the first tail holds', async () => {
     const log = numbered(10);
     const { read } = open(log);
