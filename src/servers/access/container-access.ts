@@ -64,12 +64,15 @@ export class ContainerAccess implements ServerAccess {
   }
 
   async readLog(options: LogOptions = {}): Promise<ServerLog | Unavailable> {
-    const lines = await collectLog(this.streamLog(createLogCursor(), options));
+    const lines = await collectLog(this.streamLog(createLogCursor(), { ...options, needsWholeLines: false }));
     if (lines instanceof Unavailable) return lines;
     return { lines, secrets: this.#details && listSecrets(this.#details), readClock: () => this.engine.readClock() };
   }
 
-  async *streamLog({ position }: LogCursor, options: Partial<LogStreamOptions>): LogStream {
+  async *streamLog(
+    { position }: LogCursor,
+    options: Partial<LogStreamOptions> & { needsWholeLines?: boolean },
+  ): LogStream {
     try {
       yield* readLogFrom(this.engine, this.id, position, options);
     } catch (error) {
