@@ -22,7 +22,7 @@ export async function createTwoJobWorld() {
     await base.up({ name: cluster, explicitSettings: { size: 1, clientPort: 'auto' } });
 
     /** Runs a line such as `containers:logs web`. */
-    function run(line: string, through: Engine = engine, env: NodeJS.ProcessEnv = { ZKD_CLUSTER: cluster }) {
+    function run(line: string, through: Engine = engine, env: Record<string, string> = { ZKD_CLUSTER: cluster }) {
       const [id = '', ...argv] = line.split(' ');
       return runCommand(id, argv, { ...base, engine: through, znodes }, { env });
     }
