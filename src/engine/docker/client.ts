@@ -8,7 +8,7 @@ import { ZkdError } from '../../errors.js';
 import type { LogLine, LogOptions } from '../container-io.js';
 import type { DockerConnection } from './connection.js';
 import { EngineApiError } from './errors.js';
-import { readLogLines } from './log-lines.js';
+import { readLogLines, type StartsRun } from './log-lines.js';
 import { createSender, withBasePath, type ModemRequest, type Modem, type SendRequest } from './modem.js';
 import { formatTimeQuery } from './streams.js';
 
@@ -65,10 +65,12 @@ export class DockerClient extends Docker {
     kind: 'container' | 'libpod/container' | 'service',
     id: string,
     { follow = false, tail, since }: LogOptions,
+    startsRun?: StartsRun,
   ): Promise<AsyncGenerator<LogLine, void, undefined>> {
     const options = { stdout: true, stderr: true, timestamps: true, follow, tail, since: formatTimeQuery(since) };
     const request = { method: 'GET', path: `/${kind}s/${encodePathSegment(kind, id)}/logs`, options, isStream: true };
-    return readLogLines((await this.#send(request, this.#signal)) as IncomingMessage, { isPodman: this.isPodman });
+    const response = (await this.#send(request, this.#signal)) as IncomingMessage;
+    return readLogLines(response, { isPodman: this.isPodman, startsRun });
   }
 }
 

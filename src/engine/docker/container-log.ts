@@ -3,6 +3,7 @@ import { takeLast } from '../../runtime/async/take-last.js';
 import { parseLogTime } from '../../runtime/text/log-time.js';
 import type { LogLine, LogOptions } from '../container-io.js';
 import type { DockerClient } from './client.js';
+import { createRunCheck } from './run-starts.js';
 
 type Lines = AsyncGenerator<LogLine, void, undefined>;
 type OpenLog = (options: LogOptions) => Promise<Lines>;
@@ -16,7 +17,8 @@ export async function* readContainerLog(docker: DockerClient, id: string, option
   const { follow = false, tail, since, isNearEnd = false } = options;
   // Podman splits lines anywhere, and only its own API sends frames for a terminal.
   const needsLibpod = docker.isPodman && (await docker.getContainer(id).inspect()).Config.Tty;
-  const open: OpenLog = (request) => docker.openLog(needsLibpod ? 'libpod/container' : 'container', id, request);
+  const kind = needsLibpod ? 'libpod/container' : 'container';
+  const open: OpenLog = (request) => docker.openLog(kind, id, request, createRunCheck(docker, id));
   const canTail = !PODMAN_WITH_BROKEN_TAIL.test(docker.podmanVersion ?? '');
   // Podman loses the lines that are written while it reads a tail.
   const tails = docker.isPodman ? [] : TAILS;

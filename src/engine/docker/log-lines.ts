@@ -21,6 +21,23 @@ interface PartialLine {
   size: number;
 }
 
+/** Returns whether a time in the text of a terminal's line is the engine's, and starts a later run of the container. */
+export type StartsRun = (time: string, lineTime: string) => Promise<boolean>;
+
+export interface LogFormat {
+  readonly isPodman?: boolean;
+  /** Without this check, no time starts a run. */
+  readonly startsRun?: StartsRun;
+}
+
+/** A time in a terminal's log that may be the engine's. */
+interface InnerTime {
+  readonly offset: number;
+  readonly time: string;
+  readonly lineTime: string;
+  readonly followsFullPart: boolean;
+}
+
 /** Longer lines are split, so that a log without line ends does not fill the memory. */
 const MAX_LINE_BYTES = MIB;
 const SPACE = 0x20;
@@ -33,10 +50,10 @@ const MAX_TIME_BYTES = 40;
 /** Yields the lines. Each has the time of its first part. */
 export async function* readLogLines(
   source: AsyncIterable<Buffer>,
-  { isPodman = false } = {},
+  format: LogFormat = {},
 ): AsyncGenerator<LogLine, void, undefined> {
   const partialLines = new Map<LogLine['stream'], PartialLine>();
-  for await (const parts of readParts(source, isPodman)) {
+  for await (const parts of readParts(source, format)) {
     for (const { stream, time, text, isCutOff } of parts) {
       const line = partialLines.get(stream) ?? { time, texts: [], size: 0 };
       line.texts.push(text);
@@ -57,13 +74,16 @@ export async function* readLogLines(
  * Yields the parts in batches. The first byte shows whether the log has frames. This saves an inspect request; before
  * API version 1.42, no response header reports the format.
  */
-async function* readParts(source: AsyncIterable<Buffer>, isPodman: boolean): AsyncGenerator<Iterable<Part>> {
+async function* readParts(
+  source: AsyncIterable<Buffer>,
+  { isPodman = false, startsRun }: LogFormat,
+): AsyncGenerator<Iterable<Part>> {
   const iterator = source[Symbol.asyncIterator]();
   try {
     const first = await iterator.next();
     if (first.done === true) return;
     const chunks = prepend(first.value, iterator);
-    yield* isFrameStart(first.value) ? readFramedParts(chunks, isPodman) : readTerminalParts(chunks);
+    yield* isFrameStart(first.value) ? readFramedParts(chunks, isPodman) : readTerminalParts(chunks, startsRun);
   } finally {
     await iterator.return?.();
   }
@@ -89,15 +109,25 @@ async function* readFramedParts(chunks: AsyncIterable<Buffer>, isPodman: boolean
 }
 
 /** Splits Docker's log of a terminal, in which only a line end or the next time shows where a part ends. */
-async function* readTerminalParts(chunks: AsyncIterable<Buffer>): AsyncGenerator<Iterable<Part>> {
+async function* readTerminalParts(
+  chunks: AsyncIterable<Buffer>,
+  startsRun?: StartsRun,
+): AsyncGenerator<Iterable<Part>> {
   let pending: Buffer = Buffer.alloc(0);
   for await (const chunk of chunks) {
     const parts: Part[] = [];
-    for (const piece of splitAfterNewlines(Buffer.concat([pending, chunk]))) {
+    const pieces = [...splitAfterNewlines(Buffer.concat([pending, chunk]))];
+    for (const [index, piece] of pieces.entries()) {
       pending = piece;
-      for (let next = findNextPart(pending); next; next = findNextPart(pending)) {
-        parts.push(toTerminalPart(pending.subarray(0, next.offset), next.isNewLine));
-        pending = pending.subarray(next.offset);
+      let next = findInnerTime(pending, 0, pieces[index + 1]);
+      while (next) {
+        const { offset, time, lineTime, followsFullPart } = next;
+        const startsPart = followsFullPart || (await startsRun?.(time, lineTime)) === true;
+        if (startsPart) {
+          parts.push(toTerminalPart(pending.subarray(0, offset), !followsFullPart));
+          pending = pending.subarray(offset);
+        }
+        next = findInnerTime(pending, startsPart ? 0 : offset + 1, pieces[index + 1]);
       }
       if (pending.at(-1) !== NEWLINE && pending.length < MAX_LINE_BYTES) continue;
       parts.push(toTerminalPart(pending, false));
@@ -111,19 +141,31 @@ async function* readTerminalParts(chunks: AsyncIterable<Buffer>): AsyncGenerator
 const toTerminalPart = (part: Buffer, isCutOff: boolean): Part => ({ stream: 'stdout', ...splitTime(part), isCutOff });
 
 /**
- * Finds the time that starts the next part. The parts of one line repeat its time, and a line of the next run has a
- * later one. An earlier time is text, because a program prints its own time before the engine receives the line.
+ * Finds the first time from the offset `from` on that may start a part. A full part is followed by the time of its line
+ * again. It exceeds the usual size if Docker has replaced invalid bytes. The time of a later run lies between that of
+ * this line and that of the next one.
  */
-function findNextPart(bytes: Buffer): { offset: number; isNewLine: boolean } | undefined {
-  const { time, text } = splitTime(bytes);
-  if (time === '') return undefined;
-  for (const { 0: match, index } of text.toString('latin1').matchAll(TIME_IN_TEXT)) {
-    const nextTime = toUtc(match.trimEnd());
-    const isFullPart = index >= LOG_PART_BYTES;
-    if (nextTime > time || (nextTime === time && isFullPart))
-      return { offset: bytes.length - text.length + index, isNewLine: !isFullPart };
+function findInnerTime(bytes: Buffer, from: number, nextLine: Buffer | undefined): InnerTime | undefined {
+  const { time: lineTime, text } = splitTime(bytes);
+  if (lineTime === '') return undefined;
+  const textStart = bytes.length - text.length;
+  const start = Math.max(from, textStart);
+  // A part can be three times as long as usual, because U+FFFD has three bytes.
+  const end = textStart + 3 * LOG_PART_BYTES + MAX_TIME_BYTES;
+  for (const { 0: match, index } of bytes.toString('latin1', start, end).matchAll(TIME_IN_TEXT)) {
+    const time = toUtc(match.trimEnd());
+    const offset = start + index;
+    const size = offset - textStart;
+    const followsFullPart = time === lineTime ? size >= LOG_PART_BYTES : time > lineTime && size === LOG_PART_BYTES;
+    if (followsFullPart || (time > lineTime && !isAfterLine(time, nextLine)))
+      return { offset, time, lineTime, followsFullPart };
   }
   return undefined;
+}
+
+function isAfterLine(time: string, line: Buffer | undefined): boolean {
+  const lineTime = line ? splitTime(line).time : '';
+  return lineTime !== '' && time > lineTime;
 }
 
 function splitTime(part: Buffer): { time: string; text: Buffer } {

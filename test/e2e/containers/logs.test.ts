@@ -70,6 +70,16 @@ function testLogs(findEnv: () => Readonly<Record<string, string>>): void {
     expect(await until('second')).toEqual(['started', 'saving', 'first', 'second']);
   });
 
+  it("keeps a later time in a terminal's line, and separates all runs", async () => {
+    const line = 'expires 2131-01-01T00:00:00.123456789Z for bob';
+    await run(`echo "${line}"; printf saving`, '--tty');
+    for (const command of ['wait', 'start', 'wait', 'start', 'wait']) await docker(command, NAME);
+    const lines = (await read()).map((entry) => entry.line);
+    // Podman does not record where a run ends.
+    expect(lines.join('')).toBe(`${line}saving`.repeat(3));
+    if (findEnv()['DOCKER_HOST'] === undefined) expect(lines).toEqual([line, 'saving', line, 'saving', line, 'saving']);
+  });
+
   it.each([[[]], [['--tty']]])('prints a long line whole, with its time in UTC, with %j', async (flags) => {
     const startedAt = Date.now() - 1000;
     await run(`echo before; perl -e 'print "x" x ${LONG_LINE.length}, "\\n"'; echo after`, ...flags);

@@ -102,8 +102,44 @@ describe('the log of a terminal', () => {
     expect(await parse(`${at(5)} ${at(4)} started\r\n`)).toEqual([`${at(4)} started`]);
   });
 
+  /** Reads a log whose container was last started at `startedAt`. */
+  async function read(log: readonly Entry[], startedAt: string): Promise<{ lines: string[]; requests: number }> {
+    let requests = 0;
+    const docker = new DockerClient(async ({ path, options }) => {
+      requests += 1;
+      if (!path.endsWith('/logs')) return { State: { StartedAt: startedAt } };
+      const { since = 0 } = options as { since?: string };
+      const entries = log.filter(([time]) => Date.parse(time) >= Math.round(Number(since) * 1000));
+      return Readable.from([Buffer.from(entries.map(([time, text]) => `${time} ${text}`).join(''))]);
+    }, undefined);
+    return { lines: await collect(readContainerLog(docker, 'web', {})), requests };
+  }
+
+  it.each([
+    ['the only run', at(0), at(5000)],
+    ['an earlier run', at(3000), at(5000)],
+    ['an earlier run, and lies in the future', at(3000), '2131-01-01T00:00:00.123456789+01:00'],
+  ])('keeps a later time that is in a line of %s', async (_, startedAt, time) => {
+    const line = `expires ${time} for bob`;
+    const first: Entry = [at(1000), `${line}\r\n`];
+    expect((await read([first], startedAt)).lines).toEqual([line]);
+    expect((await read([first, [at(9000), 'next\r\n']], startedAt)).lines).toEqual([line, 'next']);
+  });
+
+  it('ends a line wherever a run has ended in its middle', async () => {
+    const texts = [`until ${at(1500)} saving`, 'saving again', 'started\r\n'];
+    const log = texts.map((text, index): Entry => [at(1000 * (index + 1)), text]);
+    expect((await read(log, at(2900))).lines).toEqual(texts.map((text) => text.trim()));
+  });
+
+  it('needs few requests if each line announces the next one', async () => {
+    const log = Array.from({ length: 200 }, (_, index): Entry => [at(index * 10), `at ${at(index * 10 + 5)} \r\n`]);
+    expect((await read(log, at(0))).requests).toBe(2);
+    expect((await read(log, at(9000))).requests).toBeLessThan(20);
+  });
+
   it('is the same if a chunk ends inside the time of a part', async () => {
-    const log = `${at(1)} ${'x'.repeat(16_384)}${at(1)} y${at(2)} next\r\n`;
+    const log = `${at(1)} ${'x'.repeat(16_384)}${at(1)} y\r\n${at(2)} next\r\n`;
     expect(await parse(log.slice(0, 16_425), log.slice(16_425))).toEqual([`${'x'.repeat(16_384)}y`, 'next']);
   });
 
