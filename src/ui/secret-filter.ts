@@ -90,7 +90,7 @@ export async function hidesData(session: ZooKeeperSession, path: string): Promis
   return isSecretUnder(acls.map((acl) => acl ?? undefined));
 }
 
-const withoutData = (node: NodeData): NodeData => ({ ...node, data: Buffer.alloc(0) });
+export const withoutData = (node: NodeData): NodeData => ({ ...node, data: Buffer.alloc(0) });
 
 function filterSession(
   session: ZooKeeperSession,

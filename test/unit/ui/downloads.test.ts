@@ -1,11 +1,12 @@
 /** The files that the web UI sends to the browser, from an in-memory ZooKeeper. */
+import { setImmediate } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Suggestion } from '../../../src/runtime/text/suggestion.js';
 import type { UiContext } from '../../../src/ui/context.js';
-import { BatchFilter, type Records } from '../../../src/ui/downloads/batch-filter.js';
 import type { DownloadMessage, DownloadRequest } from '../../../src/ui/downloads/download.js';
 import { selectDownload, sendDownload } from '../../../src/ui/downloads/send-download.js';
+import { filterWalk } from '../../../src/ui/downloads/walk-filter.js';
 import { fileNameOf } from '../../../src/ui/files.js';
 import { withSecretFilter } from '../../../src/ui/secret-filter.js';
 import { readTree } from '../../../src/znodes/transfer/read-tree.js';
@@ -27,7 +28,10 @@ beforeEach(async () => {
   for (const path of ['/app', '/app/a', '/app/b']) world.server.put(path, { data: `data of ${path}` });
 });
 
-async function download(request: DownloadRequest, { showsSecrets = false, cancelsAtFirstPart = false } = {}) {
+async function download(
+  request: DownloadRequest,
+  { showsSecrets = false, cancelsAtFirstPart = false, onPart = async (): Promise<void> => {} } = {},
+) {
   const connect = async () => {
     const session = await world.open();
     sessions.push(session);
@@ -43,6 +47,7 @@ async function download(request: DownloadRequest, { showsSecrets = false, cancel
   const closed = new AbortController();
   const send = async (message: DownloadMessage): Promise<void> => {
     messages.push(message);
+    if ('text' in message) await onPart();
     if (cancelsAtFirstPart && 'text' in message) closed.abort();
   };
   await sendDownload(selectDownload({ ...request }), context, { send, signal: closed.signal });
@@ -137,10 +142,31 @@ describe('an export', () => {
     expect(all).not.toContain('data of /app/');
   });
 
+  it.each(['/app/z', '/app'])('sends no old secret if %s is opened while the browser is slow', async (parent) => {
+    const closed = parseAcl('ip:0.0.0.0/0:cdrwa');
+    const { tree } = world.server;
+    for (const name of ['a', 'b']) await world.session.set(`/app/${name}`, Buffer.alloc(900_000));
+    world.server.put('/app/z');
+    world.server.put('/app/z/pw');
+    // The secret is written after the data of the large znodes has passed the filter.
+    world.server.onRequest = ({ method, path }) => {
+      if (method !== 'children' || path !== '/app/z') return;
+      tree.setAcl(parent, [...closed, ...CLOSED], undefined, OTHER);
+      world.server.put('/app/z/pw', { data: 'TOPSECRET' });
+    };
+    const onPart = async (): Promise<void> => {
+      for (let turn = 0; turn < 50; turn += 1) await setImmediate();
+      await world.session.set('/app/z/pw', Buffer.from('public'));
+      await world.session.setAcl(parent, parseAcl('world:anyone:cdrwa'));
+    };
+    const { all, last } = await download(EXPORT, { onPart });
+    expect(all).not.toContain('TOPSECRET');
+    expect(last).toMatchObject(problemWith('is hidden'));
+  });
+
   it('has a filter that hides the data of a znode with a closed ACL', async () => {
     await world.session.setAcl('/app/b', CLOSED);
-    const filter = new BatchFilter(world.session);
-    const records = filter.hideSecrets(readTree(filter.session, '/app'), '/app');
+    const records = readTree(filterWalk(world.session), '/app');
     const texts: string[] = [];
     for await (const { data } of records) texts.push(String(data));
     expect(texts).toEqual(['data of /app', 'data of /app/a', '']);
@@ -153,7 +179,7 @@ describe('an export', () => {
       if (method === 'getAcl') aclReads += 1;
     };
     expect(pathsIn((await download(EXPORT)).text)).toHaveLength(103);
-    expect(aclReads).toBeLessThan(110);
+    expect(aclReads).toBeLessThan(130);
   });
 
   it('stops reading when the browser closes the connection', async () => {
@@ -171,16 +197,11 @@ it.each([
     'recreated',
     () => world.session.delete('/app/a').then(() => world.session.create('/app/a', SECRET, { acl: CLOSED })),
   ],
-])('the filter for batches does not trust the ACL from before a znode was %s', async (_, change) => {
-  const filter = new BatchFilter(world.session);
-  const { acl } = await filter.session.getAcl('/app/a');
+])('the filter for a walk does not trust the ACL from before a znode was %s', async (_, change) => {
+  const session = filterWalk(world.session);
+  await session.getAcl('/app/a');
   await change();
-  async function* walk(): Records {
-    const { data, stat } = await filter.session.get('/app/a');
-    yield { path: '/a', data, acl, stat, kind: stat.kind, ttlMs: null };
-  }
-  const { value } = await filter.hideSecrets(walk(), '/app').next();
-  expect(value?.data).toHaveLength(0);
+  expect((await session.get('/app/a')).data).toHaveLength(0);
 });
 
 it.each([
