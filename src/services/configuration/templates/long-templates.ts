@@ -55,7 +55,12 @@ export function foldRuns(program: Program | undefined, helpers: PlainHelpers, ru
   if (program.body.length <= MAX_STATEMENTS) return;
   const body: Statement[] = [];
   let run: Statement[] | undefined;
-  for (const node of program.body.filter(({ type }) => type !== 'CommentStatement')) {
+  for (const node of program.body) {
+    // Outside a run, a comment stays: the compiler applies `~` once more, which must not reach the text beyond it.
+    if (node.type === 'CommentStatement') {
+      if (!run) body.push(node);
+      continue;
+    }
     if (!isText(node) && !isPlainCall(node, helpers)) run = undefined;
     else if (!isText(node) && !run) {
       run = [];

@@ -19,6 +19,15 @@ describe('a long template', () => {
     expect(await render(`{{#if true}}\n${part.repeat(120)}{{/if}}\n`)).toBe(expected);
   });
 
+  it.each([
+    '{{#if true}}on{{/if~}}{{! note }} b\n',
+    'a {{! note }}{{~#if true}}on{{/if}}\n',
+    '{{#if true}}on{{/if}} {{! note }}{{~#if true}}on{{/if}}',
+  ])('strips no space across the comment in %j', async (end) => {
+    const expected = `${'one\n'.repeat(200)}${await render(end)}`;
+    expect(await render(LINES + end)).toBe(expected);
+  });
+
   it('looks up nothing in a branch that is not taken', async () => {
     expect(await render(`{{#if false}}${LINES}{{get "app/none"}}{{/if}}.`)).toBe('.');
   });
