@@ -27,3 +27,4 @@ export { analyzeOutage } from './saved/explain-outage.js';
 export { OutageTracker } from './saved/outage-tracker.js';
 export { findStartPhase, type StartPhase } from './start-phase.js';
 export { showsWriteError } from './write-errors.js';
+export { DECOMPRESS_LOG } from './saved/saved-text.js';

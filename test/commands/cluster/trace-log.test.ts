@@ -50,6 +50,7 @@ describe('cluster trace --log', () => {
 
   it.each([
     ['the log of another program', 'GET / 200\n', [], 'contains no lines from a ZooKeeper server'],
+    ['a log that xz has compressed', '\xfd7zXZ\0\0\x04\n', [], 'decompress or extract it first'],
     ['logs that were joined without prefixes', withoutPrefixes(FAILOVER), [], 'mixes the lines of members 1, 2'],
     [
       'a log without an id',

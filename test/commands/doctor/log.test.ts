@@ -190,6 +190,12 @@ it('quotes no secret and no control character', async () => {
   expect(stdout).not.toMatch(/hunter2|\x07/);
 });
 
+it('advises to decompress a file in which it recognises no line', async () => {
+  const { stdout } = await examine('\xfd7zXZ\0\0\x04\n');
+  expect(stdout).toMatch(/^Unknown: zkd has recognised no line of the log, so nothing was checked/);
+  expect(stdout).toContain('decompress or extract it first');
+});
+
 it("quotes the errors in another program's log, and concludes nothing", async () => {
   const { stdout, exitCode } = await examine('2026/01/05 10:00:00 [error] 7#7: upstream timed out\n');
   expect(stdout).toMatch(/^unknown +log +nothing can be concluded[^]*upstream timed out/m);

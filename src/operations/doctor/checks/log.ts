@@ -1,6 +1,12 @@
 /** Checks the logs of the servers, and those that the user has saved. Pure. */
 import { groupServerMessages, type LogGroup } from '../../../servers/server-log/catalog/index.js';
-import { quoteLog, RECENT_LOG_MS, type LogAnalysis, type LogFinding } from '../../../servers/server-log/index.js';
+import {
+  DECOMPRESS_LOG,
+  quoteLog,
+  RECENT_LOG_MS,
+  type LogAnalysis,
+  type LogFinding,
+} from '../../../servers/server-log/index.js';
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { joinLiveLogs, joinSavedLogs } from '../ensemble-logs.js';
 import type { Facts } from '../facts.js';
@@ -233,7 +239,8 @@ function checkUnknownSource({ analysis }: SavedLog, groups: readonly LogGroup[])
   if (warnings.length === 0)
     return unknown(
       'nothing can be concluded, because no line shows that the log is from ZooKeeper or from one of its clients',
-      'Check that this is the right log, and save more of it',
+      DECOMPRESS_LOG,
+      'Otherwise, check that this is the right log, and save more of it',
     );
   const finding = combineFindings(warnings);
   return { ...finding, message: `if this is the log of a ZooKeeper server, ${finding.message}` };

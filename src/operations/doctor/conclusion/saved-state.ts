@@ -36,6 +36,12 @@ export function describeSavedState(
   // The restart of a member whose log is missing leaves the elections unknown.
   const hasPassed = problems.length === 0 && checks.every(({ id, status }) => status === 'pass' || id === 'elections');
   if (serving.length > 0) return report(hasPassed ? 'healthy' : 'serving', `${nameServers(serving.length)} serving`);
+  const isUnrecognised = logs.clients.length === 0 && servers.every(({ author }) => author === 'unknown');
+  if (servers.length > 0 && isUnrecognised && problems.length === 0)
+    return {
+      state: 'unknown',
+      summary: `zkd has recognised no line of the ${pluralize(servers.length, 'log')}, so nothing was checked`,
+    };
   if (servers.length > 0) return report('unknown', 'no recent line shows whether a server was serving');
   if (hasPassed) return report('healthy', 'the client was connected');
   if (logs.clients.some(({ analysis }) => analysis.unknownExit !== undefined))

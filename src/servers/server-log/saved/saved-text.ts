@@ -13,6 +13,10 @@ const MAX_LINE_LENGTH = 16 * 1024;
 const HEAD_BYTES = 4096;
 const DATA_FILE_SIGNATURE = /^ZK(?:LG|SN)\0/;
 
+/** The advice for a file in which no line was recognised. */
+export const DECOMPRESS_LOG =
+  'If the file is an archive, or is compressed but not with gzip, decompress or extract it first';
+
 /**
  * Yields the lines in batches. Reads gzip and any line ends. Rejects with `usage` if the input is unreadable, or a data
  * file of ZooKeeper; `label` names it in the error.

@@ -4,6 +4,7 @@ import type { InputChunks } from '../../../runtime/streams/open-input.js';
 import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import type { LineFields } from '../line-fields.js';
 import { describeSavedLog, readSavedLog, type SavedLine, type SavedSource } from '../saved/saved-log.js';
+import { DECOMPRESS_LOG } from '../saved/saved-text.js';
 import { ZabReader } from './zab-reader.js';
 import { Timeline, type TimelineStep, type TraceOutput } from './timeline.js';
 
@@ -81,7 +82,9 @@ async function readServerLogs(file: string, stdin: InputChunks): Promise<ServerL
   await readSavedLog(file, { stdin, onLine, keepsLines: false });
   const servers = [...logs.values()].filter(({ source }) => source.isZooKeeper);
   if (servers.length === 0)
-    throw new ZkdError('usage', `${describeSavedLog(file)} contains no lines from a ZooKeeper server`);
+    throw new ZkdError('usage', `${describeSavedLog(file)} contains no lines from a ZooKeeper server`, {
+      suggestions: [DECOMPRESS_LOG],
+    });
   return servers;
 }
 
