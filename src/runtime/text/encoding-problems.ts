@@ -3,7 +3,7 @@ import { ZkdError } from '../../errors.js';
 
 export const REPLACEMENT_CHARACTER = '\uFFFD';
 
-const NOT_UTF8_PROBLEM = 'this is not valid UTF-8, or has U+FFFD: save the file as UTF-8';
+export const NOT_UTF8_PROBLEM = 'this is not valid UTF-8, or has U+FFFD: save the file as UTF-8';
 export const ZERO_BYTE_PROBLEM = 'this has a zero byte: the file is binary, or UTF-16 without a byte order mark';
 
 /** Returns the problem of a key or a value that was saved in another encoding. It never quotes the text. */

@@ -36,7 +36,9 @@ export function parseAssignments(
   const assignments = parsed.flat();
   if (assignments.length > MAX_KEYS) throw invalidFileError(source, [`it has more than ${MAX_KEYS} keys`]);
   checkNames(assignments, source);
-  const documents = parsed.filter(({ length }) => length > 0).map((document) => documentOf(document, app, report));
+  const documents = parsed
+    .filter(({ length }) => length > 0)
+    .map((document) => documentOf(document, { app, skipsConditional }, report));
   const [first, second] = documents;
   if (problems.size > 0) throw invalidFileError(source, [...problems]);
   if (!first) throw invalidFileError(source, ['line 1: it has no keys']);
@@ -51,16 +53,22 @@ export function parseAssignments(
   return { ...keys, apps, lists: first.lists, ambiguities: [] };
 }
 
-function documentOf(assignments: readonly Assignment[], app: string | undefined, report: ReportProblem): FileDocument {
+function documentOf(
+  assignments: readonly Assignment[],
+  { app, skipsConditional = false }: Omit<AssignmentOptions, 'format'>,
+  report: ReportProblem,
+): FileDocument {
+  const mayBeSkipped = skipsConditional && app !== undefined;
+  const encodingProblems: string[] = [];
   const entries: FileEntry[] = [];
   const lists = new Map<string, number>();
   for (const { line, name, value, encodingProblem } of assignments) {
     const isBroken = hasLoneSurrogate(name) || hasLoneSurrogate(value);
-    const problem = encodingProblem ?? (isBroken ? LONE_SURROGATE_PROBLEM : problemOfName(name));
-    if (problem !== undefined) {
-      report(line, problem);
-      continue;
-    }
+    const problem = isBroken ? LONE_SURROGATE_PROBLEM : problemOfName(name);
+    if (encodingProblem !== undefined && mayBeSkipped) encodingProblems.push(`line ${line}: ${encodingProblem}`);
+    else if (encodingProblem !== undefined) report(line, encodingProblem);
+    else if (problem !== undefined) report(line, problem);
+    if (problem !== undefined) continue;
     const entry = entryOf(app === undefined ? name : `${app}/${name}`, line, Buffer.from(value));
     entries.push(entry);
     for (const { 1: elementIndex, index } of entry.key.matchAll(/\[(\d+)\]/g)) {
@@ -68,5 +76,5 @@ function documentOf(assignments: readonly Assignment[], app: string | undefined,
       lists.set(list, Math.max(lists.get(list) ?? 0, Number(elementIndex) + 1));
     }
   }
-  return { line: assignments[0]?.line ?? 1, entries, lists };
+  return { line: assignments[0]?.line ?? 1, entries, lists, encodingProblems };
 }

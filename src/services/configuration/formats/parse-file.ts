@@ -1,7 +1,8 @@
 /** Reads the file of `config apply` and `config diff`, in the format that `--format` or the file's name selects. */
 import { basename } from 'node:path';
+import { ZkdError } from '../../../errors.js';
 import { decodeText, splitLines } from '../../../runtime/text/decode-text.js';
-import { findEncodingProblem } from '../../../runtime/text/encoding-problems.js';
+import { findEncodingProblem, NOT_UTF8_PROBLEM } from '../../../runtime/text/encoding-problems.js';
 import { findJsonComment, findJsonErrorLine } from '../../../runtime/text/json-syntax.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { invalidFileError } from '../../../runtime/text/yaml-problems.js';
@@ -29,6 +30,7 @@ interface Input {
 }
 
 const YAML_SUGGESTION = 'To read the file as YAML, pass --format yaml';
+const ESCAPE_SUGGESTION = String.raw`To store U+FFFD itself, write \ufffd: in double quotes in YAML or JSON, or in a .properties file`;
 
 /** Parses a file. Rejects with `usage` and the problems by line. Errors never contain values. */
 export async function parseFile(bytes: Buffer, source: string, options: FileOptions): Promise<ConfigurationFile> {
@@ -42,10 +44,16 @@ export async function parseFile(bytes: Buffer, source: string, options: FileOpti
   if (jsonComment !== undefined) throw invalidFileError(source, [jsonComment]);
   const selectedFormat = format ?? formatOfName(basename(source));
   if (format === undefined) rejectNestedYaml(input, selectedFormat);
-  const file = await parseAs(input, selectedFormat);
+  const file = await parseAs(input, selectedFormat).catch(suggestEscape);
   if (file.collisions.length > 0) throw invalidFileError(source, file.collisions);
   checkFolders(file.values.keys(), source);
   return file;
+}
+
+/** Adds the advice for a file that is valid UTF-8, such as an earlier release's export of a value with U+FFFD. */
+function suggestEscape(error: unknown): never {
+  const needsEscape = error instanceof ZkdError && error.message.includes(NOT_UTF8_PROBLEM);
+  throw needsEscape ? error.with({ suggestions: [ESCAPE_SUGGESTION] }) : error;
 }
 
 function formatOfName(name: string): FileFormat {

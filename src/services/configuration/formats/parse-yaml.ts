@@ -50,7 +50,7 @@ const BINARY_TAG = 'tag:yaml.org,2002:binary';
 export async function parseYaml(
   bytes: Buffer,
   source: string,
-  { app, isPlain = false, skipsConditional }: ParseOptions = {},
+  { app, isPlain = false, skipsConditional = false }: ParseOptions = {},
 ): Promise<ConfigurationFile> {
   checkApplicationName(app);
   const isSpring = app !== undefined && !isPlain;
@@ -64,8 +64,19 @@ export async function parseYaml(
   checkYamlSize(yaml, text, source);
   const lines = new yaml.LineCounter();
   const options = createParserOptions(lines);
-  const totals = { count: 0, size: 0, nameLength: 0, copiedNodes: 0 };
-  const context: ParseContext = { yaml, text, lines, source, app, isSpring, ambiguousTexts: [], warnings: [], totals };
+  const totals = { count: 0, listCount: 0, size: 0, nameLength: 0, copiedNodes: 0 };
+  const context: ParseContext = {
+    yaml,
+    text,
+    lines,
+    source,
+    app,
+    isSpring,
+    mayBeSkipped: isSpring && skipsConditional,
+    ambiguousTexts: [],
+    warnings: [],
+    totals,
+  };
   const parsed = withoutStackTraces(() =>
     isSpring ? yaml.parseAllDocuments(text, options) : [yaml.parseDocument(text, options)],
   );
@@ -111,16 +122,21 @@ const USE_APP = [
 
 interface ParseContext extends FlattenContext {
   readonly text: string;
+  /** Whether a document with a condition is skipped, so that its encoding does not matter. */
+  readonly mayBeSkipped: boolean;
   /** The ambiguous texts of all documents read so far. */
   readonly ambiguousTexts: AmbiguousText[];
 }
 
 /** Checks and flattens one document. Returns undefined if it is empty. */
 function readDocument(document: Yaml.Document.Parsed, context: ParseContext): FlatDocument | undefined {
-  const { yaml, text, lines, source, isSpring } = context;
+  const { yaml, text, lines, source, isSpring, mayBeSkipped } = context;
   const problems: string[] = [];
-  const report: ReportAtOffset = (offset, description) =>
-    void problems.push(`line ${lines.linePos(offset).line}: ${description}`);
+  const reportTo =
+    (list: string[]): ReportAtOffset =>
+    (offset, description) =>
+      void list.push(`line ${lines.linePos(offset).line}: ${description}`);
+  const report = reportTo(problems);
   if (!checkStructure(yaml, document, report)) throw invalidFileError(source, problems.slice(-1));
   const syntaxError = findSyntaxError(yaml, document);
   if (syntaxError) {
@@ -132,9 +148,19 @@ function readDocument(document: Yaml.Document.Parsed, context: ParseContext): Fl
   }
   for (const { message, pos } of document.errors) report(pos[0], withoutQuotedText(message));
   for (const { pos } of document.warnings) report(pos[0], 'unknown tag: use !!binary or !secret');
+  const encodingProblems: string[] = [];
+  const reportEncoding = mayBeSkipped ? reportTo(encodingProblems) : report;
   yaml.visit(document, {
-    Pair: (_, pair) => checkPair(pair, context, report),
-    Scalar: (role, node) => checkScalar(node, role, context, report),
+    Pair(_, pair) {
+      // Such a key cannot be flattened.
+      if (mayBeSkipped && !checkEncoding(pair.key as SourceNode, text, reportEncoding)) return yaml.visit.REMOVE;
+      checkPair(pair, context, report);
+      return undefined;
+    },
+    Scalar(role, node) {
+      checkEncoding(node, text, reportEncoding);
+      checkScalar(node, role, context, report);
+    },
   });
   if (problems.length > 0) throw invalidFileError(source, problems, text);
   context.totals.copiedNodes += countCopiedNodes(yaml, document.contents);
@@ -145,7 +171,7 @@ function readDocument(document: Yaml.Document.Parsed, context: ParseContext): Fl
   if (!content) return undefined;
   const { line } = lines.linePos(isSpring ? document.range[0] : 0);
   if (!(content instanceof Map)) throw invalidFileError(source, [`line ${line}: ${NO_MAPPING}`], text);
-  return flattenDocument({ value: content, node: document.contents, line }, context);
+  return { ...flattenDocument({ value: content, node: document.contents, line }, context), encodingProblems };
 }
 
 type ReportAtOffset = (offset: number, description: string) => void;
@@ -178,8 +204,6 @@ function checkScalar(
   if (!range) return;
   const [start] = range;
   if (hasLoneSurrogate(written)) report(start, LONE_SURROGATE_PROBLEM);
-  // An escape such as `\0` is intended, so only the characters of the file count.
-  if (findEncodingProblem(written)) reportEncoding(text, range, report);
   if (type !== 'PLAIN') return;
   if (role === 'key') {
     if (COLON_IN_NAME.test(written)) ambiguousTexts.push({ line: lines.linePos(start).line, text: written, names: [] });
@@ -202,12 +226,18 @@ function checkScalar(
   else report(start, NO_VALUE);
 }
 
-/** Reports the first line of a key or a value that was saved in another encoding. */
-function reportEncoding(text: string, [start, end]: readonly [number, number, number], report: ReportAtOffset): void {
+/** Reports the first line of a key or a value that was saved in another encoding, and then returns false. */
+function checkEncoding({ source = '', range }: SourceNode, text: string, report: ReportAtOffset): boolean {
+  if (!range || !findEncodingProblem(source)) return true;
+  // An escape such as `\0` is intended, so only the characters of the file count.
+  const [start, end] = range;
   for (const { 0: line, index } of text.slice(start, end).matchAll(/.+/g)) {
     const problem = findEncodingProblem(line);
-    if (problem) return report(start + index, problem);
+    if (!problem) continue;
+    report(start + index, problem);
+    return false;
   }
+  return true;
 }
 
 interface SourceNode {

@@ -10,8 +10,8 @@ import { MAX_KEYS, type Assignment } from './configuration-file.js';
 
 const MAX_LINES = 10 * MAX_KEYS;
 const MAX_KEY_PARTS = 1000;
-const MAX_FOLDERS = 3 * MAX_KEYS;
-const MAX_INDEXES = 5 * MAX_KEYS;
+export const MAX_LISTS = 5 * MAX_KEYS;
+export const TOO_MANY_LISTS = `it has more than ${MAX_LISTS} lists`;
 /** The limit for the names of the lists, which repeat the start of a key's name. */
 const MAX_LISTS_LENGTH = 64 * MIB;
 const MAX_BRACKETS = 20 * MAX_KEYS;
@@ -20,21 +20,54 @@ const MAX_ESCAPES = 20 * MAX_KEYS;
 export const MAX_NAMES_LENGTH = 16 * MIB;
 export const NAMES_TOO_LONG = `the full names of its keys exceed ${MAX_NAMES_LENGTH / MIB} MB`;
 /** The limit for the estimate of {@link checkYamlSize}. The rest of the heap is for the keys, and for zkd itself. */
-const MAX_YAML_MEMORY = 400 * MIB;
+const MAX_YAML_MEMORY = 440 * MIB;
+/** The limit for the estimate of {@link checkFolders}. About 600,000 folders with short names stay below it. */
+const MAX_FOLDERS_MEMORY = 320 * MIB;
+/** Measured heap bytes for planning a folder, without the two copies of its name. */
+const FOLDER_BYTES = 500;
+const EXCEEDS_HEAP = 'its keys, nesting and text together would not fit into a heap of 512 MB';
 
-/** Measured heap bytes, each with room for an error that the library may record. */
+/** Measured heap bytes for a block mapping or list. Each indicator is assumed to start one, until a value follows. */
+const COLLECTION_BYTES = 465;
+/** Measured heap bytes. */
 const TOKEN_BYTES: Partial<Record<Yaml.CST.TokenType, number>> = {
-  space: 150,
-  newline: 150,
-  comment: 150,
+  space: 125,
+  newline: 145,
+  comment: 200,
+  comma: 185,
   // The lexer emits this marker before the text of a scalar.
   scalar: 0,
-  'flow-map-start': 700,
-  'flow-seq-start': 700,
+  anchor: 400,
+  tag: 400,
+  'map-value-ind': 180 + COLLECTION_BYTES,
+  'seq-item-ind': 230 + COLLECTION_BYTES,
+  'explicit-key-ind': 230 + COLLECTION_BYTES,
+  'flow-map-start': 850,
+  'flow-seq-start': 850,
+  'flow-map-end': 170,
+  'flow-seq-end': 170,
   'doc-start': 2500,
   'doc-end': 2500,
 };
-const OTHER_TOKEN_BYTES = 400;
+const OTHER_TOKEN_BYTES = 330;
+/** For a scalar that is a whole item between brackets. */
+const FLOW_ITEM_BYTES = 400;
+/** What a token means for the structure. Tokens without a role, such as spaces, do not matter to it. */
+type Role = 'indicator' | 'colon' | 'scalar' | 'opening' | 'separator';
+const ROLES: Partial<Record<Yaml.CST.TokenType, Role>> = {
+  scalar: 'scalar',
+  alias: 'scalar',
+  'single-quoted-scalar': 'scalar',
+  'double-quoted-scalar': 'scalar',
+  'map-value-ind': 'colon',
+  'seq-item-ind': 'indicator',
+  'explicit-key-ind': 'indicator',
+  'flow-map-start': 'opening',
+  'flow-seq-start': 'opening',
+  'flow-map-end': 'separator',
+  'flow-seq-end': 'separator',
+  comma: 'separator',
+};
 /** For the copies of the text. */
 const CHARACTER_BYTES = 6;
 /** For each further line of a scalar, and each escape that may be invalid. */
@@ -69,28 +102,34 @@ export function checkTextSize(text: string, source: string): void {
 
 /** Throws `usage` if the names of a flat file have too many indexes, each of which defines a list. */
 export function checkNames(assignments: readonly Assignment[], source: string): void {
+  const lists = new Set<string>();
   let listsLength = 0;
-  let listCount = 0;
   for (const { name } of assignments) {
-    const count = countMatches(name, /\[\d+\]/g);
-    listCount += count;
-    listsLength += count * name.length;
+    listsLength += countMatches(name, /\[\d+\]/g) * name.length;
+    if (listsLength > MAX_LISTS_LENGTH)
+      throw tooLargeError(source, `the names of its lists exceed ${MAX_LISTS_LENGTH / MIB} MB`);
+    for (const { index } of name.matchAll(/\[\d+\]/g)) lists.add(name.slice(0, index));
+    if (lists.size > MAX_LISTS) throw tooLargeError(source, TOO_MANY_LISTS);
   }
-  if (listCount > MAX_INDEXES || listsLength > MAX_LISTS_LENGTH)
-    throw tooLargeError(source, 'its keys have too many indexes');
 }
 
 /** Throws `usage` if the keys need too many znodes above them. A dot in a name is enough for another one. */
 export function checkFolders(keys: Iterable<string>, source: string): void {
   const folders = new Set<string>();
+  let bytes = 0;
   for (const key of keys) {
     if (countMatches(key, /\./g) > MAX_KEY_PARTS)
       throw tooLargeError(source, `a key has more than ${MAX_KEY_PARTS} parts`);
     for (const folder of foldersOf(key)) {
       if (folders.has(folder)) break;
       folders.add(folder);
+      bytes += FOLDER_BYTES + 2 * folder.length;
     }
-    if (folders.size > MAX_FOLDERS) throw tooLargeError(source, `its keys are in more than ${MAX_FOLDERS} folders`);
+    if (bytes > MAX_FOLDERS_MEMORY)
+      throw tooLargeError(
+        source,
+        `its keys are in more than ${folders.size - 1} folders, which would not fit into a heap of 512 MB`,
+      );
   }
 }
 
@@ -98,13 +137,29 @@ export function checkFolders(keys: Iterable<string>, source: string): void {
 export function checkYamlSize({ CST, Lexer }: typeof Yaml, text: string, source: string): void {
   let bytes = text.length * CHARACTER_BYTES;
   let type: Yaml.CST.TokenType | null = null;
+  let previous: Role | undefined;
+  let beforePrevious: Role | undefined;
   for (const token of new Lexer().lex(text)) {
     // The text of a scalar may look like any other token.
     type = type === 'scalar' ? null : CST.tokenType(token);
     bytes += estimateBytes(token, type);
-    if (bytes > MAX_YAML_MEMORY)
-      throw tooLargeError(source, `it has too many keys or too much text; the limit is ${MAX_KEYS} short keys`);
+    if (bytes > MAX_YAML_MEMORY) throw tooLargeError(source, EXCEEDS_HEAP);
+    const role = type === null ? undefined : ROLES[type];
+    if (role === undefined) continue;
+    bytes += correctEstimate(beforePrevious, previous, role);
+    beforePrevious = previous;
+    previous = role;
   }
+}
+
+const expectsValue = (role: Role | undefined): boolean => role === 'colon' || role === 'indicator';
+
+/** Returns the bytes to add when a token shows what the tokens before it have started. */
+function correctEstimate(beforePrevious: Role | undefined, previous: Role | undefined, role: Role): number {
+  if (role === 'opening' && expectsValue(previous)) return -COLLECTION_BYTES;
+  const followsValue = previous === 'scalar' && role !== 'colon';
+  if (!followsValue) return 0;
+  return expectsValue(beforePrevious) ? -COLLECTION_BYTES : FLOW_ITEM_BYTES;
 }
 
 function estimateBytes(token: string, type: Yaml.CST.TokenType | null): number {

@@ -3,6 +3,7 @@
  * `APP,PROFILE`. Pure.
  */
 import { messageOf, type ZkdError } from '../../../errors.js';
+import { findEncodingProblem } from '../../../runtime/text/encoding-problems.js';
 import { invalidFileError } from '../../../runtime/text/yaml-problems.js';
 import { parseKey } from '../store/keys.js';
 import { MAX_KEYS, type FileEntry, type FileKeys } from './configuration-file.js';
@@ -14,6 +15,8 @@ export interface FileDocument extends Pick<FileKeys, 'lists'> {
   readonly entries: readonly FileEntry[];
   /** The line on which the document starts. */
   readonly line: number;
+  /** The problems with the encoding, by line. They matter only if the document is not skipped. */
+  readonly encodingProblems?: readonly string[];
 }
 
 const PROFILE_KEY = /^[^/]+\/spring\.(profiles|config\.activate\.on[-_]?profile)(\[\d+\])?$/i;
@@ -51,6 +54,10 @@ export function joinDocuments(documents: readonly FileDocument[], source: string
   const copies = { count: 0, nameLength: 0 };
   for (const document of documents) {
     const problem = problemOfCondition(document);
+    const { encodingProblems = [] } = document;
+    // A profile decides whether its document is skipped, so it is always used.
+    const isUsed = problem === undefined || profilesOf(document).some(findEncodingProblem);
+    if (isUsed && encodingProblems.length > 0) throw invalidFileError(source, encodingProblems);
     if (problem !== undefined) {
       if (!skipsConditional) throw invalidDocument(document, source, problem).with({ suggestions: [SKIP_CONDITIONAL] });
       skipped.push(`line ${document.line}: the document that starts here is skipped, because it ${problem}`);

@@ -4,7 +4,7 @@ import { messageOf, ZkdError } from '../../../errors.js';
 import { invalidFileError } from '../../../runtime/text/yaml-problems.js';
 import { parseKey } from '../store/keys.js';
 import { appOf, entryOf, MAX_KEYS, MAX_MEGABYTES, type FileEntry, type FileValue } from './configuration-file.js';
-import { MAX_NAMES_LENGTH, NAMES_TOO_LONG, tooLargeError } from './size-limits.js';
+import { MAX_LISTS, MAX_NAMES_LENGTH, NAMES_TOO_LONG, TOO_MANY_LISTS, tooLargeError } from './size-limits.js';
 import type { FileDocument } from './spring-documents.js';
 import { MIB } from '../../../runtime/bytes.js';
 
@@ -22,7 +22,7 @@ export interface FlattenContext {
   /** The warnings of all documents read so far. */
   readonly warnings: string[];
   /** The number of keys, the size of the values, and the other limited amounts in all documents read so far. */
-  readonly totals: { count: number; size: number; nameLength: number; copiedNodes: number };
+  readonly totals: { count: number; listCount: number; size: number; nameLength: number; copiedNodes: number };
 }
 
 export interface FlatDocument extends FileDocument {
@@ -74,12 +74,15 @@ export function flattenDocument(root: LocatedValue, context: FlattenContext): Fl
     }
   };
   const exceedsLimits = (): boolean =>
-    totals.count > MAX_KEYS || totals.size > MAX_MEGABYTES * MIB || totals.nameLength > MAX_NAMES_LENGTH;
+    totals.count > MAX_KEYS ||
+    totals.listCount > MAX_LISTS ||
+    totals.size > MAX_MEGABYTES * MIB ||
+    totals.nameLength > MAX_NAMES_LENGTH;
   const applications: [string, LocatedValue][] = app === undefined ? membersOf(root, context) : [[app, root]];
   for (const [name, application] of applications) {
     recordProblem(application.line, () => {
       for (const leaf of leavesOf(application, name, context)) {
-        totals.count += 1;
+        totals[typeof leaf.value === 'number' ? 'listCount' : 'count'] += 1;
         totals.nameLength += leaf.path.length;
         totals.size += typeof leaf.value === 'number' ? 0 : (leaf.value?.length ?? 0);
         if (exceedsLimits()) return;
@@ -89,6 +92,7 @@ export function flattenDocument(root: LocatedValue, context: FlattenContext): Fl
     });
   }
   if (totals.nameLength > MAX_NAMES_LENGTH) throw tooLargeError(source, NAMES_TOO_LONG);
+  if (totals.listCount > MAX_LISTS) throw tooLargeError(source, TOO_MANY_LISTS);
   if (exceedsLimits()) throw invalidFileError(source, [TOO_MANY_KEYS]);
   if (problems.length > 0) throw invalidFileError(source, problems);
   return { line: root.line, apps, entries, lists };
