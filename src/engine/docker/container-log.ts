@@ -3,6 +3,7 @@ import { takeLast } from '../../runtime/async/take-last.js';
 import { parseLogTime } from '../../runtime/text/log-time.js';
 import type { LogLine, LogOptions } from '../container-io.js';
 import type { DockerClient } from './client.js';
+import { createRunCheck } from './run-starts.js';
 
 type Lines = AsyncGenerator<LogLine, void, undefined>;
 type OpenLog = (options: LogOptions) => Promise<Lines>;
@@ -15,7 +16,7 @@ const PODMAN_WITH_BROKEN_TAIL = /^(?:3|4\.[0-6])\./;
 export async function* readContainerLog(docker: DockerClient, id: string, options: LogOptions): Lines {
   if (docker.isPodman) return yield* readPodmanLog(docker, id, options);
   const { follow = false, tail, isNearEnd = false } = options;
-  const open: OpenLog = (request) => docker.openLog('container', id, request);
+  const open: OpenLog = (request) => docker.openLog('container', id, request, createRunCheck(docker, id));
   const start = isNearEnd ? findExactStart(options) : undefined;
   if (start !== undefined && tail === undefined) yield* readEnd(open, start, follow);
   else yield* await open(options);
