@@ -25,9 +25,8 @@ import {
 } from './configuration-file.js';
 import { collectKeys } from './key-collector.js';
 import { COLON_IN_NAME, findAmbiguities, nameWithoutSpace, type AmbiguousText } from './missing-spaces.js';
-import { checkYamlSize } from './size-limits.js';
+import { checkYamlSize, withoutStackTraces } from './size-limits.js';
 import { joinDocuments, problemOfName } from './spring-documents.js';
-import { parseDocuments, type ParserOptions } from './yaml-documents.js';
 import { flattenDocument, SECRET, TOO_MANY_KEYS, type FlatDocument, type FlattenContext } from './yaml-entries.js';
 import { countCopiedNodes } from './yaml-copies.js';
 
@@ -78,8 +77,10 @@ export async function parseYaml(
     warnings: [],
     totals,
   };
-  const parsed = parseDocuments(yaml, text, options, isSpring);
-  const documents = parsed.flatMap((document) => readDocument(document, context) ?? []);
+  const parsed = withoutStackTraces(() =>
+    isSpring ? yaml.parseAllDocuments(text, options) : [yaml.parseDocument(text, options)],
+  );
+  const documents = Array.from(parsed).flatMap((document) => readDocument(document, context) ?? []);
   const [first] = documents;
   if (!first) throw invalidFileError(source, [`line 1: ${NO_MAPPING}`], text);
   const keys = isSpring
@@ -93,7 +94,7 @@ export async function parseYaml(
   return { ...keys, warnings: [...context.warnings, ...keys.warnings], ambiguities };
 }
 
-function createParserOptions(lineCounter: Yaml.LineCounter): ParserOptions {
+function createParserOptions(lineCounter: Yaml.LineCounter): Parameters<typeof Yaml.parseDocument>[1] {
   return {
     schema: 'failsafe',
     merge: true,

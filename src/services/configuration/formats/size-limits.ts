@@ -170,3 +170,14 @@ function estimateBytes(token: string, type: Yaml.CST.TokenType | null): number {
   const stepCount = Math.max(0, token.length - SHORT_STRING_LENGTH);
   return bytes + stepCount * QUOTED_CHARACTER_BYTES + countMatches(token, UNUSUAL_ESCAPE) * PART_BYTES;
 }
+
+/** Runs a parser that creates an `Error` for each mistake. Their stack traces would need most of the memory. */
+export function withoutStackTraces<T>(parse: () => T): T {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  try {
+    return parse();
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+}

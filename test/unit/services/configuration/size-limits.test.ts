@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import * as yaml from 'yaml';
 import { parseFile } from '../../../../src/services/configuration/formats/parse-file.js';
 import { checkFolders, checkYamlSize } from '../../../../src/services/configuration/formats/size-limits.js';
-import { parseDocuments } from '../../../../src/services/configuration/formats/yaml-documents.js';
 import { failureOf } from '../../../support/failure-of.js';
 
 const repeat = (count: number, partOf: (index: number) => string): string =>
@@ -63,8 +62,4 @@ it('a list does not count as a key', async () => {
 it('a file with more problems than a function can have arguments is refused with the first ones', async () => {
   const { message } = await failureOf(parse('a.env', '?\n'.repeat(200_000)));
   expect(message).toContain('and 199980 more');
-});
-
-it.each([`[${','.repeat(5000)}]`, ']'.repeat(5000)])('the parser keeps only the first mistakes (%#)', (text) => {
-  expect(parseDocuments(yaml, text, {}, false)[0]?.errors).toHaveLength(1000);
 });
