@@ -32,6 +32,8 @@ export interface StreamedFile {
 
 /** Docker stores a longer line of a log in parts of this size. */
 export const LOG_PART_BYTES = 16_384;
+/** A line of a terminal ends with CR and LF. */
+export const LINE_END_BYTES = 2;
 
 export interface LogLine {
   /** ISO-8601, UTC, with the engine's nanoseconds. */

@@ -1,7 +1,7 @@
 /** Reads a container's log in several requests, each of which continues where the one before has ended. */
 import { takeLast } from '../runtime/async/take-last.js';
 import type { LogPosition } from '../runtime/text/log-position.js';
-import { LOG_PART_BYTES } from './container-io.js';
+import { LINE_END_BYTES, LOG_PART_BYTES } from './container-io.js';
 import type { Engine, LogLine, LogOptions } from './engine.js';
 
 export interface LogReadOptions extends LogOptions {
@@ -25,7 +25,6 @@ const MAX_BUFFERED_LINES = 10_000;
 /** The number of lines before the tail that are requested at first. */
 const LEADING_LINES = 64;
 const GROWTH_FACTOR = 8;
-const LINE_END_BYTES = 2;
 
 /** Yields the lines after the position, and advances it. `tail` and `since` only apply to the first read. */
 export async function* readLogFrom(

@@ -4,7 +4,7 @@
  */
 import { MIB } from '../../runtime/bytes.js';
 import { parseLogTime } from '../../runtime/text/log-time.js';
-import { LOG_PART_BYTES, type LogLine } from '../container-io.js';
+import { LINE_END_BYTES, LOG_PART_BYTES, type LogLine } from '../container-io.js';
 import { decodeLine, framesByChunk, isFrameStart, NEWLINE, splitAfterNewlines } from './streams.js';
 
 interface Part {
@@ -58,7 +58,8 @@ export async function* readLogLines(
       const line = partialLines.get(stream) ?? { time, texts: [], size: 0 };
       line.texts.push(text);
       line.size += text.length;
-      if (text.at(-1) === NEWLINE || isCutOff || line.size >= MAX_LINE_BYTES) {
+      while (line.size > MAX_LINE_BYTES + LINE_END_BYTES) yield { time: line.time, stream, line: takeStart(line) };
+      if (text.at(-1) === NEWLINE || isCutOff) {
         partialLines.delete(stream);
         yield { time: line.time, stream, line: decodeLine(line.texts) };
       } else {
@@ -68,6 +69,14 @@ export async function* readLogLines(
   }
   for (const [stream, { time, texts }] of partialLines)
     yield { time, stream, line: decodeLine(texts), isUnfinished: true };
+}
+
+/** Removes the longest allowed start from a line, and returns it. */
+function takeStart(line: PartialLine): string {
+  const bytes = Buffer.concat(line.texts.splice(0));
+  line.texts.push(bytes.subarray(MAX_LINE_BYTES));
+  line.size -= MAX_LINE_BYTES;
+  return decodeLine([bytes.subarray(0, MAX_LINE_BYTES)]);
 }
 
 /**

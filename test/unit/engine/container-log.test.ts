@@ -160,3 +160,12 @@ describe('the log of a terminal', () => {
     expect(lines.map(({ length }) => length)).toEqual([2 ** 20, 2 ** 20]);
   });
 });
+
+it('a line is split only above the limit, and no piece exceeds it', async () => {
+  const lengthsOf = async (...texts: string[]): Promise<number[]> => {
+    const frames = texts.map((text) => toFrame([at(0), text]));
+    return (await collect(readLogLines(Readable.from(frames), { isPodman: true }))).map(({ length }) => length);
+  };
+  expect(await lengthsOf('x'.repeat(2 ** 20), '\n')).toEqual([2 ** 20]);
+  expect(await lengthsOf('x'.repeat(2 ** 20 - 1), 'x'.repeat(101), '\n')).toEqual([2 ** 20, 100]);
+});

@@ -47,6 +47,7 @@ describe('the filter', () => {
       'changes/plan-restore.ts',
       'changes/plan-revert.ts',
       'data-files.ts',
+      'downloads/walk-filter.ts',
       'feeds/history.ts',
       'feeds/search.ts',
       'feeds/service-secrets.ts',
