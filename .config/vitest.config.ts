@@ -83,7 +83,7 @@ const shared = {
     '--no-flush-bytecode',
   ],
   // The projects and later runs share the transformed modules. `npm ci` removes them.
-  experimental: { fsModuleCache: true },
+  fsModuleCache: true,
   disableConsoleIntercept: true,
   env: { TZ: 'UTC', COLUMNS: '120', NO_COLOR: '1', ...certificates, ...temporaryFolder, ...userFolders },
 };

@@ -1,7 +1,7 @@
 /** A suggested command has the same target as the command that suggests it. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { renderSuggestion } from '../../src/cli/output/suggestion.js';
 import { ZkdError } from '../../src/errors.js';

@@ -6,7 +6,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { encodeName } from '../../src/services/registry/records/registry-paths.js';
 import { asShellWord, isOneLine } from '../../src/runtime/text/encode-text.js';

@@ -1,5 +1,5 @@
 /** Generates configuration files. Few names and many special characters make collisions and odd syntax likely. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stringify } from 'yaml';
 
 const oneOf = fc.constantFrom;

@@ -1,5 +1,5 @@
 /** Trees of znodes for property tests: names, data, ACLs and kinds as ZooKeeper allows them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { AclEntry } from '../../src/zookeeper/index.js';
 import type { TreeRecord } from '../../src/znodes/transfer/record-format.js';
 import { comparePaths } from '../../src/znodes/tree/tree-path.js';

@@ -1,5 +1,5 @@
 /** Gives zkd's own parsers and its redaction ten times the input. The patterns alone are in pattern-growth.test.ts. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseZooCfgFile } from '../../src/cli/input/zoo-cfg-file.js';
 import { parseTemplate } from '../../src/cli/output/template/syntax.js';

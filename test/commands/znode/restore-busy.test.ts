@@ -1,5 +1,5 @@
 /** `znode restore --deleted` if the accident goes through the session of an application that keeps cleaning up. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatHex } from '../../../src/zookeeper/index.js';
 import { app, CONFIRM, other, useLoggedTrees, type LoggedTree } from '../../support/worlds/logged-tree.js';

@@ -2,7 +2,7 @@
  * Undoes random accidents with `--until`, while a second session writes to the same znodes. A ledger of all writes says
  * what the tree must be afterwards. ZKD_SEED sets other accidents.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ChangeDocument } from '../../../src/cli/render/undo/undo-change.js';
 import { isWithin } from '../../../src/znodes/index.js';

@@ -1,7 +1,7 @@
 /** Finds the regular expressions of the sources, and generates texts that almost match them again and again. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseSync, Visitor } from 'rolldown/utils';
 import { vi } from 'vitest';
 import type { Repetition } from './measure.js';

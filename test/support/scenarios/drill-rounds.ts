@@ -1,5 +1,5 @@
 /** What the random drills of ensembles and of services share: seeds, transcripts, and zkd's suggestions. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import type { FailureDocument } from '../scenario.js';
 import type { CommandResult } from './drill-recovery.js';

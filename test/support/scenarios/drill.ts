@@ -6,7 +6,7 @@
  * Almost half of the rounds damage the files of a majority, and end with a recovery. The write check is skipped while a
  * member is throttled.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import type { Member, StatusDocument } from '../scenario.js';
 import {

@@ -9,7 +9,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import type { Engine } from '../../../src/engine/index.js';
 import { retryUntil, waitUntil } from '../../../src/runtime/async/retry-until.js';

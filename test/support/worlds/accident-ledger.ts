@@ -1,5 +1,5 @@
 /** Random writes of two sessions to a logged tree, with a ledger that says which of them are the accident. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isWithin } from '../../../src/znodes/index.js';
 import { formatAclEntry, formatHex, parentPath, parseAcl } from '../../../src/zookeeper/index.js';
 import { admin, app, type LoggedTree } from './logged-tree.js';

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { stripVTControlCharacters } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatFailure } from '../../../src/cli/failure.js';
 import { asLine, asMessage, loadStyle } from '../../../src/cli/terminal/style.js';

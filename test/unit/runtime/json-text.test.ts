@@ -1,5 +1,5 @@
 /** Formatting and changing JSON without parsing its values. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseRecord, withDrained } from '../../../src/services/registry/records/records.js';
 import { quoteLongNumbers, setJsonField } from '../../../src/runtime/text/edit-json-text.js';

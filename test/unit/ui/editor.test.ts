@@ -1,5 +1,5 @@
 /** The pure parts of the editor and of the diff. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareTexts } from '../../../src/ui/page/diff-rows.js';
 import { describeProblem, findProblem } from '../../../src/ui/page/editor/chunk/validate.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Scratch, type WriteHooks, type WriteRequest, type WriteTreeResult } from '../../../src/znodes/index.js';
 import { diffTrees, type Difference } from '../../../src/znodes/transfer/diff.js';

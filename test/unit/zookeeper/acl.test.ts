@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isOpenAcl, permissionBits, permissionsOf } from '../../../src/zookeeper/acl.js';
 import { digestId, formatAclEntry, OPEN_ACL, parseAcl, parseAclEntry } from '../../../src/zookeeper/index.js';

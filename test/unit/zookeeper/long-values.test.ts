@@ -1,6 +1,6 @@
 /** Round trips of 64-bit values. The first byte of a session id is the id of its server, so every bit can be set. */
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sessionIdCandidates } from '../../../src/cli/flags/sessions/session-id.js';
 import { counterChange } from '../../../src/operations/history/node-changes.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseConnections, parseDump, parseWatches } from '../../../src/zookeeper/session-reports.js';
 import { FOLLOWER, LEADER, SESSION } from '../../support/session-responses.js';

@@ -5,7 +5,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, expect, it } from 'vitest';
 import { parseJks, unprotectKey } from '../../../../src/servers/connection/jks.js';
 import { readTlsFiles } from '../../../../src/servers/connection/tls-files.js';

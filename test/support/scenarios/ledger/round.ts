@@ -1,7 +1,7 @@
 /** One round: a random past, an accident, and zkd's advice, which a ledger of acknowledged writes evaluates. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { messageOf } from '../../../../src/errors.js';
 import { fetchStatus } from '../../scenario.js';

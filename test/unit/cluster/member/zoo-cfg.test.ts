@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { memberFiles } from '../../../../src/cluster/member/files.js';
 import type { ExplicitSettings } from '../../../../src/cluster/model/settings.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checkSettings } from '../../../../src/cluster/model/check-settings.js';
 import { HOST_FILES } from '../../../../src/cluster/model/host-files.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { findCustomSettingWarnings, parseZooSetting } from '../../../../src/cluster/model/custom-settings.js';
 import { hasPrivateEntries } from '../../../../src/cluster/model/private-values.js';

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseSpecFile, readSpecFile } from '../../../../src/cluster/model/spec-file.js';
 import { fileKeyOf, SETTING_KEYS } from '../../../../src/cluster/model/settings.js';

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatEnvironment, readEnvironment, type Environment } from '../../../../src/cluster/observe/environment.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';

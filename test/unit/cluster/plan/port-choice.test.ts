@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { choosePorts, consecutivePorts } from '../../../../src/cluster/placement/port-choice.js';
 import { DEFAULT_SETTINGS } from '../../../../src/cluster/model/settings.js';

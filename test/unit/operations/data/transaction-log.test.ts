@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { adler32 } from '../../../../src/zookeeper/files/adler32.js';
 import { isAllZeros } from '../../../../src/runtime/streams/zeros.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { byTime, inBatches, mergeByTime } from '../../../../src/servers/log-streams/log-merge.js';
 import { LogPosition } from '../../../../src/runtime/text/log-position.js';

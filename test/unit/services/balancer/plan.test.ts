@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatConfiguration } from '../../../../src/services/balancer/haproxy/configuration.js';
 import { planHaproxyChange, type HaproxyPlan } from '../../../../src/services/balancer/plan.js';

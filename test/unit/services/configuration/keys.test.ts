@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { foldersOf, isBelow, keyOfPath, parseKey, partsOf } from '../../../../src/services/configuration/store/keys.js';
 import { failureOf } from '../../../support/failure-of.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { FileValue } from '../../../../src/services/configuration/formats/configuration-file.js';
 import { formatYaml } from '../../../../src/services/configuration/formats/format-yaml.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { renderDot } from '../../../../src/cli/render/sessions/wait-graph.js';
 import type { LockKind, LockState, QueuedNode } from '../../../../src/services/recipes/inspect/contender.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { evaluateDeadline } from '../../../../src/runtime/watchdog/deadline.js';
 import type { Timestamp } from '../../../../src/runtime/timestamp.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { groupByFamily, hasOverflowed, parseContenderName } from '../../../../src/services/recipes/inspect/layouts.js';
 import { curator, kazoo, kazooLease, numbered, others, zookeeper } from '../../../support/contender-names.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { blockersOf, type QueueKind } from '../../../../src/services/recipes/hold/contender-kind.js';
 import { groupByFamily, type ContenderName } from '../../../../src/services/recipes/inspect/layouts.js';

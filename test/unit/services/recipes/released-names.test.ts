@@ -1,5 +1,5 @@
 /** A contender that overlooks another one becomes a second holder, so no name that zkd respects may be dropped. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { hasReason } from '../../../../src/errors.js';
 import { acquire } from '../../../../src/services/recipes/hold/acquire.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatRecord, parseRecord, type ZkdRecord } from '../../../../src/services/registry/records/records.js';
 
 const ID = 'a'.repeat(64);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeName, encodeName, instancePath } from '../../../../src/services/registry/records/registry-paths.js';
 import { checkPath } from '../../../../src/zookeeper/index.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Registration } from '../../../../src/services/registry/records/join-containers.js';
 import { chooseInstance, selectUsable, type Choice } from '../../../../src/services/registry/records/resolve.js';

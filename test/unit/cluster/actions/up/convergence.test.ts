@@ -2,7 +2,7 @@
  * After any external change, one plan restores the desired state of an ensemble, and a second plan is
  * empty.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { applyPlan } from '../../../../../src/cluster/apply/apply.js';
 import { memberContainerSpec } from '../../../../../src/cluster/member/container-spec.js';
