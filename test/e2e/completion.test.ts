@@ -79,6 +79,7 @@ describe.each(SHELLS)('%s', (name) => {
     expect(await shell.completed('zkd cluster up --json')).toBe('zkd cluster up --json ');
     expect(await shell.completed('zkd cluster up --pull=al')).toBe('zkd cluster up --pull=always ');
     expect(await shell.candidates('zkd cluster up --no-')).toEqual([
+      '--no-agent',
       '--no-color',
       '--no-create',
       '--no-ephemeral',

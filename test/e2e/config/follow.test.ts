@@ -78,7 +78,7 @@ it('a template with 28,000 lookups needs less than 128 MB of heap', async () => 
   const env = { ...options.env, NODE_OPTIONS: '--max-old-space-size=128' };
   const { exitCode, stdout } = resultOf(await startZkd(['config', 'render', file], { ...options, env }));
   expect(exitCode).toBe(0);
-  expect(stdout === 'key=value\n'.repeat(28_000)).toBe(true);
+  expect(stdout === 'key=value\n'.repeat(28_000).trimEnd()).toBe(true);
 });
 
 describe('a template that never finishes', () => {
