@@ -31,7 +31,8 @@ async function watchThrough(
 ): Promise<RunResult> {
   const before = new Set<unknown>(process.listeners(signal));
   const deliver = (): void => {
-    for (const listener of process.listeners(signal)) if (!before.has(listener)) listener(signal);
+    const listeners = process.listeners(signal) as NodeJS.SignalsListener[];
+    for (const listener of listeners) if (!before.has(listener)) listener(signal);
   };
   const left = [...steps];
   const onOutput = (soFar: SoFar): void => {
