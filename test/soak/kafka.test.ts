@@ -21,8 +21,9 @@ afterEach(() => ensembles.removeAll());
 /** Runs zkd, and keeps sending messages until it has exited with 0. */
 async function sendDuring({ client }: Kafka, args: readonly string[]): Promise<void> {
   const command = startZkd(args);
+  const child = command.nodeChildProcess;
   let acknowledged = 0;
-  while (command.exitCode === null && command.signalCode === null) acknowledged += await client.trySend('orders');
+  while (child.exitCode === null && child.signalCode === null) acknowledged += await client.trySend('orders');
   const { exitCode, stdout, stderr } = await command;
   expect(exitCode, `${stdout}\n${stderr}`).toBe(0);
   expect(acknowledged).toBeGreaterThan(0);

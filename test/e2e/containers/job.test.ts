@@ -73,7 +73,7 @@ describe.each([[[]], [['--lock', '/locks/job']]])('a job with the flags %j', (fl
     // The buffers between the container and the reader have to fill up.
     await sleep(2000);
     job.kill('SIGTERM');
-    expect(await once(job, 'exit')).toEqual([9, null]);
+    expect(await once(job.nodeChildProcess, 'exit')).toEqual([9, null]);
     await job;
     expect(await listJobs()).toBe('');
   });

@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, beforeEach, expect } from 'vitest';
 import { docker, IMAGE, useEnsembles, type Ensembles } from '../scenario.js';
@@ -70,7 +71,7 @@ export function useCiRunner(): CiRunner {
     // The name server ends with the machine.
     const args = [KDC.name, logFile(), ...Object.values(NAME_SERVERS)];
     const server = engine.inside([process.execPath, NAME_SERVER, ...args], { reject: false });
-    await once(server.stdout ?? server, 'data');
+    await once(server.stdout as Readable, 'data');
   });
   const useNameServer = async (address: string): Promise<void> => {
     const text = `nameserver ${address}\nsearch ${SEARCH_DOMAIN}`;
