@@ -116,8 +116,9 @@ describe('a rendered suggestion', () => {
   /** A process cannot get a null byte in an argument. */
   const text = fc.string({ unit: character }).filter((one) => !one.includes('\0'));
 
-  it.each(['bash', 'zsh'])('parses back to the same arguments in %s', { tags: ['zsh'] }, (shell) => {
-    const samples = fc.sample(fc.tuple(text, text, text), 500).map(([name, data, file]) => {
+  it.each(['bash', 'zsh'])('parses back to the same arguments in %s', { tags: ['zsh'] }, async (shell) => {
+    const values = await fc.sample(fc.tuple(text, text, text), { numRuns: 500 });
+    const samples = values.map(([name, data, file]) => {
       const target = { topic: 'znode', explicit: { connect: 'a:1', 'auth-file': `./${file}` }, implied: {} };
       const [line = ''] = renderSuggestion(cmd`zkd znode set /${name} ${data}`, target);
       return { line, words: ['znode', 'set', `/${name}`, data, '--connect', 'a:1', '--auth-file', `./${file}`] };

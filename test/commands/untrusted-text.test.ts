@@ -318,5 +318,5 @@ it('every command escapes the text that others have written', { timeout: 60_000 
       if (file) expectHarmless(String(await file()), `the file of ${id}`);
     }
   };
-  await fc.assert(fc.asyncProperty(hostile, check), { numRuns: 2 });
+  await fc.assert(fc.property(hostile, check), { numRuns: 2 });
 });

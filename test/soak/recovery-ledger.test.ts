@@ -24,9 +24,9 @@ const ensembles = useEnsembles();
 const seedSetting = process.env['ZKD_SEED'] ?? '1';
 const firstSeed = seedSetting === 'random' ? Date.now() % 1e9 : Number(seedSetting);
 
-describe('the advice of zkd keeps every acknowledged write that it can', () => {
+describe('the advice of zkd keeps every acknowledged write that it can', async () => {
   for (let seed = firstSeed; seed < firstSeed + SEED_COUNT; seed += 1)
-    it(`in round ${seed}: ${describePlan(planRound(seed))}`, { timeout: ROUND_TIMEOUT_MS }, async (context) => {
+    it(`in round ${seed}: ${describePlan(await planRound(seed))}`, { timeout: ROUND_TIMEOUT_MS }, async (context) => {
       const name = testEnsembleName();
       const folder = join(RESULTS, `round-${seed}`);
       rmSync(folder, { recursive: true, force: true });

@@ -97,7 +97,8 @@ const ignoringRejections =
   };
 
 it.each(PARSERS)('%s: ten times the input takes about ten times as long', async (_, parse, sample) => {
-  const repetitions = [{ start: '', part: sample, end: '' }, ...fc.sample(repetitionsOf(sample), INPUTS_PER_PARSER)];
+  const generated = await fc.sample(repetitionsOf(sample), { numRuns: INPUTS_PER_PARSER });
+  const repetitions = [{ start: '', part: sample, end: '' }, ...generated];
   for (const repetition of repetitions)
     expect(await isSuperlinear(ignoringRejections(parse), repeat(repetition)), JSON.stringify(repetition)).toBe(false);
 });

@@ -8,7 +8,7 @@ const INPUTS_PER_PATTERN = Number(process.env['ZKD_GROWTH_RUNS'] ?? 30);
 
 /** Returns an input for which a pattern takes superlinear time, if it finds one. */
 async function findSlowInput(pattern: RegExp): Promise<string | undefined> {
-  for (const repetition of fc.sample(repetitionsFor(pattern), INPUTS_PER_PATTERN)) {
+  for (const repetition of await fc.sample(repetitionsFor(pattern), { numRuns: INPUTS_PER_PATTERN })) {
     // A quadratic pattern takes about the same number of steps for each part.
     const length = 4000 * Math.sqrt(repetition.part.length);
     const isSlow = await isSuperlinear((text) => text.match(pattern), repeat(repetition), length);

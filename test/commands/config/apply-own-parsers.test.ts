@@ -32,7 +32,8 @@ afterAll(() => rm(folder, { recursive: true }));
 /** Applies each file to an empty tree, and returns those that were accepted. */
 async function applyFiles(files: fc.Arbitrary<string>, extension: string): Promise<AppliedFile[]> {
   const accepted: AppliedFile[] = [];
-  for (const [index, text] of fc.sample(files, FILE_COUNT).entries()) {
+  const texts = await fc.sample(files, { numRuns: FILE_COUNT });
+  for (const [index, text] of texts.entries()) {
     const path = join(folder, `${index}.${extension}`);
     await writeFile(path, text);
     const world = createZnodeWorld('config');

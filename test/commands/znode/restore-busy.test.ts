@@ -64,7 +64,7 @@ describe('a tree that an application removes in the session of its clean-up', ()
     ['by levels', '/app'],
     ['by levels', TABLE],
   ])('comes back as it was, without what the clean-up has removed (%s, undo of %s)', async (order, path) => {
-    const property = fc.asyncProperty(scenarios, async ({ interleaved, electionAt, ...work }) => {
+    const property = fc.property(scenarios, async ({ interleaved, electionAt, ...work }) => {
       const tree = createBusyTree(work);
       tree.put(`${TABLE}/host`, 'stopping');
       tree.timeMs += 100;

@@ -385,7 +385,7 @@ describe('a recursive delete among the writes, deletes and recreations of other 
   }
 
   it('is undone without touching any other znode', async () => {
-    const property = fc.asyncProperty(histories, async (history) => {
+    const property = fc.property(histories, async (history) => {
       const { tree, deleted, zxid } = play(history);
       const existing = tree.pathsIn('/app');
       const readRevisions = () =>
@@ -406,7 +406,7 @@ describe('a recursive delete among the writes, deletes and recreations of other 
 
   it('is read alike in memory and on disk', async () => {
     const observer = { start() {}, end() {}, update() {}, warn() {} };
-    const property = fc.asyncProperty(histories, async (history) => {
+    const property = fc.property(histories, async (history) => {
       const { tree, zxid } = play(history);
       const read = async (scratch: Scratch) => {
         const context = { scratch, observer, signal: new AbortController().signal };

@@ -27,7 +27,7 @@ function replay(entries: readonly Entry[]): NodeState | undefined {
 
 it('--deleted brings back each znode as it was at its delete, and changes nothing else', () =>
   fc.assert(
-    fc.asyncProperty(ACCIDENTS, async (accident) => {
+    fc.property(ACCIDENTS, async (accident) => {
       const ledger = new AccidentLedger(createTree());
       const range = await ledger.play(accident, 'trees');
       const expected = await ledger.readTree();
@@ -50,7 +50,7 @@ it('--deleted brings back each znode as it was at its delete, and changes nothin
 
 it('--changed takes back the writes of the accident, keeps all others, and reports what remains', () =>
   fc.assert(
-    fc.asyncProperty(ACCIDENTS, async (accident) => {
+    fc.property(ACCIDENTS, async (accident) => {
       const ledger = new AccidentLedger(createTree());
       const range = await ledger.play(accident, 'leaves');
       const before = await ledger.readTree();

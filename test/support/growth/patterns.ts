@@ -69,7 +69,7 @@ const ENDS = ['', '\0', '\n!', 'x', ' x', ': x', '=x', '@x'];
 /** Generates texts that follow a pattern up to some point, repeat what comes there, and then end unexpectedly. */
 export function repetitionsFor(pattern: RegExp): fc.Arbitrary<Repetition> {
   const atoms = listAtoms(pattern);
-  return fc.noBias(fc.infiniteStream(fc.noBias(fc.nat()), { noHistory: true })).map((numbers) => {
+  return fc.noBias(fc.iterator(fc.noBias(fc.nat()), { minLength: Infinity, noHistory: true })).map((numbers) => {
     const below = (limit: number): number => Number(numbers.next().value) % limit;
     const spell = (from: number, to: number): string => {
       // Some atoms are optional, or belong to another alternative.

@@ -13,8 +13,8 @@ export function* seedsOfSoakRun(): Generator<number> {
 }
 
 /** Returns the plan of the round with this seed. */
-export function generatePlan<Plan>(plans: fc.Arbitrary<Plan>, seed: number): Plan {
-  const [plan] = fc.sample(fc.noBias(plans), { seed, numRuns: 1 });
+export async function generatePlan<Plan>(plans: fc.Arbitrary<Plan>, seed: number): Promise<Plan> {
+  const [plan] = await fc.sample(fc.noBias(plans), { seed, numRuns: 1 });
   if (!plan) throw new Error('No round was generated');
   return plan;
 }

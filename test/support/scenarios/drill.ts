@@ -173,7 +173,7 @@ class Round implements RoundResult {
     const possible = faults.filter((all) => all.every(([fault]) => !environment.without?.includes(fault)));
     const ways = WAYS.filter((way) => way !== 'restore' || environment.backupFile !== undefined);
     const plans = fc.tuple(possible, steps(COMMANDS, 1, 2), step(ways));
-    const [chosenFaults, commands, [way, side]] = generatePlan(plans, seed);
+    const [chosenFaults, commands, [way, side]] = await generatePlan(plans, seed);
     this.#way = way;
     this.#side = side;
     const audit = environment.audit?.(seed);

@@ -171,7 +171,7 @@ class Round implements ServiceRoundResult {
   constructor(readonly environment: ServiceEnvironment) {}
 
   async play(seed: number): Promise<void> {
-    const plan = generatePlan(plans, seed);
+    const plan = await generatePlan(plans, seed);
     this.#isSecure = plan.isSecure;
     await this.#deploy(plan.restart);
     for (const [index, step] of plan.steps.entries()) {

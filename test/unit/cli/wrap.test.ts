@@ -22,14 +22,14 @@ describe('a wrapped line', () => {
     expect(shown('verified, 4.6 s', 14)).toEqual(['verified,', '  4.6 s']);
   });
 
-  it('breaks no word that is shorter than a row', () => {
+  it('breaks no word that is shorter than a row', async () => {
     const word = fc.stringMatching(/^[a-z/-]{1,19}$/);
     const gap = fc.constantFrom(' ', '  ', ' '.repeat(30));
     const property = fc.property(fc.array(fc.tuple(gap, word)), fc.integer({ min: 20, max: 80 }), (parts, width) => {
       const words = shown(parts.flat().join(''), width).flatMap((row) => row.match(/\S+/g) ?? []);
       expect(words).toEqual(parts.map(([, text]) => text));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   it('leaves a longer word to the terminal, and goes on wrapping after it', () => {

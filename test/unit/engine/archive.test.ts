@@ -20,7 +20,7 @@ describe('an archive', () => {
     const name = fc.array(part, { minLength: 1, maxLength: 4 }).map((parts) => parts.join('/'));
     const files = fc.dictionary(name, fc.uint8Array({ maxLength: 2000 }), { maxKeys: 8, noNullPrototype: true });
     await fc.assert(
-      fc.asyncProperty(files, async (contents) => {
+      fc.property(files, async (contents) => {
         const entries = Object.entries(contents).map(([path, content]) => ({
           path: `/conf/${path}`,
           content,

@@ -48,7 +48,7 @@ describe('a multiplexed stream', () => {
   it('is parsed into the same frames wherever it is split', async () => {
     const frame = fc.record({ stream, data: fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes)) });
     await fc.assert(
-      fc.asyncProperty(fc.array(frame, { maxLength: 20 }), cuts, async (sent, places) => {
+      fc.property(fc.array(frame, { maxLength: 20 }), cuts, async (sent, places) => {
         const bytes = Buffer.concat(sent.map(({ stream, data }) => encode(stream, data)));
         expect(await collect(readFrames(source(bytes, places)))).toEqual(sent);
         const parts = await collect(readFrames(source(bytes, places), 10));
@@ -78,7 +78,7 @@ describe('a log', () => {
   it('is parsed into the same lines of stdout and stderr wherever it is split', async () => {
     const text = fc.string({ unit: 'grapheme', maxLength: 60 }).filter((line) => !/[\r\n]/.test(line));
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.record({ stream, line: text }), { maxLength: 20 }), cuts, async (sent, places) => {
+      fc.property(fc.array(fc.record({ stream, line: text }), { maxLength: 20 }), cuts, async (sent, places) => {
         const bytes = Buffer.concat(sent.map(({ stream, line }) => encode(stream, `${TIME} ${line}\n`)));
         expect(await collect(readLogLines(source(bytes, places)))).toEqual(
           sent.map((line) => ({ time: TIME, ...line })),
@@ -90,7 +90,7 @@ describe('a log', () => {
   it('is parsed the same for a terminal, which is not multiplexed', async () => {
     const text = fc.string({ unit: 'grapheme', maxLength: 60 }).filter((line) => !/[\r\n]/.test(line));
     await fc.assert(
-      fc.asyncProperty(fc.array(text, { maxLength: 20 }), cuts, async (sent, places) => {
+      fc.property(fc.array(text, { maxLength: 20 }), cuts, async (sent, places) => {
         const bytes = Buffer.from(sent.map((line) => `${TIME} ${line}\r\n`).join(''));
         expect(await collect(readLogLines(source(bytes, places)))).toEqual(
           sent.map((line) => ({ time: TIME, stream: 'stdout', line })),
@@ -141,7 +141,7 @@ describe('lines', () => {
   it('are the same wherever the input is split, without empty ones', async () => {
     const documents = fc.array(fc.json(), { maxLength: 20 });
     await fc.assert(
-      fc.asyncProperty(documents, cuts, fc.constantFrom('\n', '\r\n', '\n\n'), async (sent, places, end) => {
+      fc.property(documents, cuts, fc.constantFrom('\n', '\r\n', '\n\n'), async (sent, places, end) => {
         const bytes = Buffer.from(sent.map((line) => line + end).join(''));
         expect(await collect(readLines(source(bytes, places)))).toEqual(sent);
       }),

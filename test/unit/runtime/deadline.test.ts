@@ -40,9 +40,9 @@ describe('the action', () => {
     expect([99, 100].map((passedMs) => evaluateDeadline(rules, at(0), at(passedMs)))).toEqual(['run', 'kill']);
   });
 
-  it('changes exactly at the time that msUntilNextAction returns', () => {
+  it('changes exactly at the time that msUntilNextAction returns', async () => {
     const duration = fc.nat(10_000);
-    fc.assert(
+    await fc.assert(
       fc.property(duration, duration, duration, (validMs, graceMs, passedMs) => {
         const rules = { validMs, graceMs: Math.min(graceMs, validMs) };
         const action = evaluateDeadline(rules, at(0), at(passedMs));

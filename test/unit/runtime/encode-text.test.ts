@@ -29,8 +29,8 @@ describe('untrusted text', () => {
     ]);
   });
 
-  it('is escaped in JSON, and parses back unchanged', () => {
-    fc.assert(
+  it('is escaped in JSON, and parses back unchanged', async () => {
+    await fc.assert(
       fc.property(fc.uint16Array(), (codes) => {
         const text = String.fromCharCode(...codes);
         const json = formatJson({ [text]: text });

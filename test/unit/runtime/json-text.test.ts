@@ -20,8 +20,8 @@ describe('formatting JSON', () => {
     ]);
   });
 
-  it('indents as JSON.stringify does', () => {
-    fc.assert(
+  it('indents as JSON.stringify does', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         expect(formatJsonText(JSON.stringify(value, null, '\t'))).toBe(JSON.stringify(value, null, 2));
       }),

@@ -50,7 +50,7 @@ describe('the container a process runs in', () => {
     expect(parseContainerId(mount(source, target))).toBeUndefined();
   });
 
-  it('is not found in arbitrary text', () => {
-    fc.assert(fc.property(fc.string(), (text) => parseContainerId(text) === undefined));
+  it('is not found in arbitrary text', async () => {
+    await fc.assert(fc.property(fc.string(), (text) => parseContainerId(text) === undefined));
   });
 });

@@ -38,8 +38,8 @@ describe('durations', () => {
     expect(() => parseDurationMs('90', 'Timeout')).toThrow('"90" is not valid: use a unit, such as 90s or 90ms');
   });
 
-  it('never returns a duration that is too long for a timer', () => {
-    fc.assert(
+  it('never returns a duration that is too long for a timer', async () => {
+    await fc.assert(
       fc.property(fc.nat({ max: 10_000_000 }), fc.constantFrom('ms', 's', 'm', 'h'), (amount, unit) => {
         try {
           const milliseconds = parseDurationMs(`${amount}${unit}`);
@@ -84,8 +84,8 @@ describe('sizes', () => {
     expect(() => parseBytes('2g', 'Heap', 32 * 1024 ** 2, 1024 ** 3)).toThrow('from 32m to 1g');
   });
 
-  it('parses everything that it formats', () => {
-    fc.assert(
+  it('parses everything that it formats', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 2 ** 45 }),
         (bytes) => parseBytes(formatBytes(bytes), 'Size', 1, 2 ** 46) === bytes,
@@ -146,8 +146,8 @@ describe('points in time', () => {
 });
 
 describe('numbers', () => {
-  it('accepts only integers in the range', () => {
-    fc.assert(
+  it('accepts only integers in the range', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -20, max: 20 }), (value) => {
         const isAllowed = value >= 1 && value <= 9;
         try {

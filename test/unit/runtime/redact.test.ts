@@ -38,9 +38,9 @@ describe('redaction', () => {
     });
   });
 
-  it('removes a known secret at any position', () => {
+  it('removes a known secret at any position', async () => {
     const secret = fc.stringMatching(/^[A-Za-z0-9_-]{12,32}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string(), secret, fc.string(), (before, password, after) => {
         const text = new Redactor([`super:${password}`]).text(`${before}super:${password}${after}${password}`);
         expect(text).not.toContain(password);

@@ -61,7 +61,7 @@ describe.each(Object.entries(REDACTORS))('the redaction of %s', (_name, redact) 
     expect(redact('secret_api_key="a b"hunter2 next', [])).toBe(`secret_api_key=${REDACTED} next`);
   });
 
-  it('never reveals text because it knows one more secret', () => {
+  it('never reveals text because it knows one more secret', async () => {
     const cases = lines.chain((line) =>
       fc.record({ line: fc.constant(line), known: fc.array(partsOf(line), { maxLength: 3 }), added: partsOf(line) }),
     );
@@ -70,7 +70,7 @@ describe.each(Object.entries(REDACTORS))('the redaction of %s', (_name, redact) 
       const visibleAfter = redact(line, [added, ...known]).match(WORD) ?? [];
       expect(visibleBefore).toEqual(expect.arrayContaining(visibleAfter));
     });
-    fc.assert(property, { numRuns: 1000 });
+    await fc.assert(property, { numRuns: 1000 });
   });
 
   it.each(['token', 'token=', 'token="', ' ', '=a:', ' a:b@', '@1.', 'Authorization:', 'Bearer ', '://a:', 'a.user_'])(

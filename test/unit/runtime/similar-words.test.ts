@@ -57,8 +57,8 @@ it.each([
   expect(findSimilarCommands(input, [...COMMANDS, ...znode, 'help']).slice(0, 1)).toEqual(expected);
 });
 
-it('suggests at most three distinct known words, an exact match first', () => {
-  fc.assert(
+it('suggests at most three distinct known words, an exact match first', async () => {
+  await fc.assert(
     fc.property(fc.string({ maxLength: 20 }), (word) => {
       const found = findSimilarWords(word, COMMANDS);
       return (

@@ -19,8 +19,8 @@ describe('line endings and the byte order mark', () => {
     expect(toStoredText(edited, original)).toBe(stored);
   });
 
-  it('change neither an unedited text nor the lines of an edited one', () => {
-    fc.assert(
+  it('change neither an unedited text nor the lines of an edited one', async () => {
+    await fc.assert(
       fc.property(anyText, anyText.map(toEditorText), (original, edited) => {
         expect(toStoredText(toEditorText(original), original)).toBe(original);
         expect(toEditorText(toStoredText(edited, original))).toBe(edited);

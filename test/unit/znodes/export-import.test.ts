@@ -60,7 +60,7 @@ async function serverWith(
 
 test('any tree is unchanged after an export and an import', async () => {
   await fc.assert(
-    fc.asyncProperty(records, async (all) => {
+    fc.property(records, async (all) => {
       const here = new FakeZooKeeper();
       const there = new FakeZooKeeper();
       for (const { path, kind, ttlMs, data, acl } of all) {

@@ -72,8 +72,8 @@ describe('the format of an export', () => {
     expect(() => parseLine(line.replace('"path":"/a",', ''), 1)).toThrow('has invalid "parents"');
   });
 
-  test('round-trips every node', () => {
-    fc.assert(
+  test('round-trips every node', async () => {
+    await fc.assert(
       fc.property(records, (all) => {
         for (const record of all) expect(parseLine(formatRecord(record), 2)).toEqual({ type: 'node', record });
       }),
@@ -86,7 +86,7 @@ describe('the format of an export', () => {
 
   test('is read the same regardless of the chunk boundaries', async () => {
     await fc.assert(
-      fc.asyncProperty(records, fc.integer({ min: 1, max: 40 }), async (all, size) => {
+      fc.property(records, fc.integer({ min: 1, max: 40 }), async (all, size) => {
         const bytes = Buffer.from(fileOf(all));
         const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, index) =>
           bytes.subarray(index * size, (index + 1) * size),
@@ -103,7 +103,7 @@ describe('the format of an export', () => {
     ['in UTF-16, as PowerShell does', (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
   ])('is read the same if it was saved %s', async (_, save) => {
     await fc.assert(
-      fc.asyncProperty(records, fc.integer({ min: 2, max: 40 }), async (all, size) => {
+      fc.property(records, fc.integer({ min: 2, max: 40 }), async (all, size) => {
         const bytes = save(fileOf(all));
         const cut = Array.from({ length: Math.ceil(bytes.length / size) }, (__, index) =>
           bytes.subarray(index * size, (index + 1) * size),
@@ -199,9 +199,9 @@ describe('an invalid file', () => {
   });
 });
 
-test('paths are compared in tree order', () => {
+test('paths are compared in tree order', async () => {
   const sorted = ['/', '/B', '/a', '/b', '/b/1', '/b/1/x', '/b/2', '/b c', '/b-c', '/b-c/x', '/b.d', '/é'];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.shuffledSubarray(sorted), (some) => {
       expect([...some].sort(comparePaths)).toEqual(sorted.filter((path) => some.includes(path)));
     }),

@@ -32,8 +32,8 @@ describe('entries of an access control list', () => {
       expect(parseAclEntry(`digest:a:${Buffer.alloc(length).toString('base64')}:r`).scheme).toBe('digest');
   });
 
-  it('survive a round trip through their permission bits', () => {
-    fc.assert(
+  it('survive a round trip through their permission bits', async () => {
+    await fc.assert(
       fc.property(permissions, (some) => {
         expect(permissionsOf(permissionBits(some))).toEqual(some);
       }),

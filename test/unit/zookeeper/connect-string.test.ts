@@ -30,9 +30,9 @@ describe('parseConnectString', () => {
     expect(parseConnectString('a/x,b/x')).toEqual(parseConnectString('a,b/x'));
   });
 
-  it('reads what it writes', () => {
+  it('reads what it writes', async () => {
     const host = fc.oneof(fc.domain(), fc.ipV4(), fc.ipV6());
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.record({ host, port: fc.integer({ min: 1, max: 65_535 }) }), { minLength: 1 }),
         (servers) => {

@@ -98,9 +98,9 @@ describe('the response to srvr', () => {
     expect(parseServerStatus('Mode: read-only')).toEqual({ ...unknown, isReadOnly: true });
   });
 
-  it('is parsed without an error from any text, however it is truncated', () => {
-    fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => void parseServerStatus(text)));
-    fc.assert(
+  it('is parsed without an error from any text, however it is truncated', async () => {
+    await fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => void parseServerStatus(text)));
+    await fc.assert(
       fc.property(fc.nat({ max: LEADER_3_9.length }), (length) => {
         const { mode } = parseServerStatus(LEADER_3_9.slice(0, length));
         return mode === null || mode === 'leader';
@@ -167,8 +167,8 @@ version=100000000`;
 });
 
 describe('zxids', () => {
-  it('carry the epoch in their upper half', () => {
-    fc.assert(
+  it('carry the epoch in their upper half', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 2 ** 31 - 1 }),
         fc.integer({ min: 0, max: 2 ** 31 - 1 }),
@@ -177,9 +177,9 @@ describe('zxids', () => {
     );
   });
 
-  it('are printed as lower-case hex that reads back', () => {
+  it('are printed as lower-case hex that reads back', async () => {
     expect(formatHex(0xabcn)).toBe('0xabc');
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.bigInt({ min: 0n, max: 2n ** 63n - 1n }),
         (zxid) => BigInt(formatHex(zxid)) === zxid && !/[A-Z]/.test(formatHex(zxid)),

@@ -91,8 +91,8 @@ describe('packets', () => {
     });
   });
 
-  it('are reassembled however the bytes arrive', () => {
-    fc.assert(
+  it('are reassembled however the bytes arrive', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1 }),
         fc.integer({ min: 1, max: 20 }),

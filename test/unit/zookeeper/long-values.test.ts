@@ -29,7 +29,7 @@ const hex = (value: bigint): string => `0x${value.toString(16)}`;
 const bodyOf = (writer: PacketWriter): Buffer => writer.packet().subarray(4);
 const forAll = (check: (id: bigint, zxid: bigint) => unknown) => () =>
   fc.assert(
-    fc.asyncProperty(ids, zxids, async (id, zxid) => {
+    fc.property(ids, zxids, async (id, zxid) => {
       await check(id, zxid);
     }),
   );

@@ -15,10 +15,10 @@ describe('checkPath', () => {
       expect(checkPath(path)).toBe(path);
   });
 
-  it('accepts a path if all names in it are valid', () => {
+  it('accepts a path if all names in it are valid', async () => {
     const name = fc.constantFrom('a', '...', '.a', 'a.', 'ü', '', '.', '..', 'a\0', '\uffff');
     const isValid = (text: string): boolean => !['', '.', '..', 'a\0', '\uffff'].includes(text);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(name, { minLength: 1, maxLength: 4 }), (names) => {
         fc.pre(names.join('/') !== '');
         const check = (): string => checkPath(`/${names.join('/')}`);
@@ -61,8 +61,8 @@ describe('checkPath', () => {
 describe('parts of a path', () => {
   const name = fc.string({ minLength: 1, maxLength: 8 }).filter((text) => !text.includes('/'));
 
-  it('can be joined again', () => {
-    fc.assert(
+  it('can be joined again', async () => {
+    await fc.assert(
       fc.property(fc.array(name, { minLength: 1, maxLength: 5 }), (names) => {
         const path = names.reduce(joinPath, '/');
         expect(joinPath(parentPath(path) ?? '', nodeName(path))).toBe(path);

@@ -149,8 +149,8 @@ describe('a client', () => {
     client.drop();
   });
 
-  it('completes each request exactly once, whatever the server sends', () => {
-    fc.assert(
+  it('completes each request exactly once, whatever the server sends', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 60 })), fc.boolean(), (packets, isAnswer) => {
         const { client } = connected();
         let answers = 0;

@@ -106,7 +106,7 @@ describe('the response to wchc', () => {
   });
 });
 
-it('any text is read without a failure', () => {
+it('any text is read without a failure', async () => {
   const words = fc.constantFrom(
     '0x1',
     ':',
@@ -122,7 +122,7 @@ it('any text is read without a failure', () => {
     'Global Sessions',
     'ephemeral nodes dump:',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.string(),

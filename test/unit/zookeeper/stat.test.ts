@@ -11,9 +11,9 @@ describe('the kind of a node', () => {
     expect(kindOf(0x30001c9529d0000n)).toEqual({ kind: 'ephemeral', ephemeralOwner: '0x30001c9529d0000', ttlMs: null });
   });
 
-  it('is ephemeral for every session id, including those of server 255', () => {
+  it('is ephemeral for every session id, including those of server 255', async () => {
     expect(kindOf(0xff0000000000ea60n).kind).toBe('ephemeral');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.bigInt(1n, 2n ** 64n - 1n), (id) => {
         fc.pre(id !== 2n ** 63n);
         expect(kindOf(id)).toEqual({ kind: 'ephemeral', ephemeralOwner: `0x${id.toString(16)}`, ttlMs: null });

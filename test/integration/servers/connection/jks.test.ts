@@ -71,5 +71,5 @@ it('rejects every truncated store, and never returns a changed key', async () =>
     const changed = Buffer.from(bytes).fill(value, offset, offset + 1);
     for (const key of keysOf(changed)) expect(key).toEqual(original);
   });
-  fc.assert(property, { seed: 1, numRuns: 1000 });
+  await fc.assert(property, { seed: 1, numRuns: 1000 });
 });

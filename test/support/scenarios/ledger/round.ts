@@ -41,8 +41,8 @@ const hashOf = (text: string): number => createHash('sha1').update(text).digest(
 const oneIn = (count: number): fc.Arbitrary<boolean> => fc.nat(count - 1).map((value) => value === 0);
 
 /** Returns the plan for a seed. Consecutive seeds take the accidents in turn, and zkd manages every fourth ensemble. */
-export function planRound(seed: number): Plan {
-  const { isLarge, hasObserver, isGrown, before, failover, after } = generatePlan(
+export async function planRound(seed: number): Promise<Plan> {
+  const { isLarge, hasObserver, isGrown, before, failover, after } = await generatePlan(
     fc.record({
       isLarge: oneIn(5),
       hasObserver: oneIn(4),
@@ -96,7 +96,7 @@ export class Round {
   ) {}
 
   async play(seed: number): Promise<void> {
-    const plan = planRound(seed);
+    const plan = await planRound(seed);
     const scene = await this.#start(plan.shape, seed);
     for (const event of plan.past) {
       this.#note(event);

@@ -170,7 +170,7 @@ it('parses the flags and arguments on the line', () => {
   ]);
 });
 
-it('returns a result for arbitrary words', () => {
+it('returns a result for arbitrary words', async () => {
   const known = [
     'cluster',
     'rm',
@@ -187,7 +187,7 @@ it('returns a result for arbitrary words', () => {
     '',
   ];
   const word = fc.oneof(fc.constantFrom(...known), fc.string({ unit: 'binary' }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word, { minLength: 1, maxLength: 8 }), (words) => {
       const { prefix, partial } = at(...words);
       expect(`${prefix}${partial}`).toBe(words.at(-1));

@@ -63,7 +63,7 @@ describe('a file for --zoo-cfg', () => {
     expect(message).not.toContain('hunter2');
   });
 
-  it('never adds a line to the zoo.cfg of a member', () => {
+  it('never adds a line to the zoo.cfg of a member', async () => {
     const part = fc.constantFrom('a', 'tickTime', 'dataDir', '=', ':', ' ', '\\', '\\n', '\\u000d', '\n', '#', '1');
     const readSet = (text: string) => {
       try {
@@ -73,7 +73,7 @@ describe('a file for --zoo-cfg', () => {
         throw error;
       }
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part), (parts) => {
         const set = readSet(parts.join('')) ?? {};
         expect(Object.entries(set).join()).not.toMatch(/[\r\n]/);

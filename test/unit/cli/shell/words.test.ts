@@ -17,9 +17,9 @@ describe('splitWords', () => {
     expect(textsOf(line)).toEqual(words);
   });
 
-  it('reads what suggestions and Tab write', () => {
+  it('reads what suggestions and Tab write', async () => {
     const text = fc.string({ minLength: 1, unit: fc.constantFrom(...Array.from('a \'"\\$#é\u202E')) });
-    fc.assert(
+    await fc.assert(
       fc.property(text, fc.constantFrom('' as const, "'" as const, '"' as const), (word, quote) => {
         expect(textsOf(`get ${asShellWord(word)} ${quote}${escapeInWord(word, quote)}${quote}`)).toEqual([
           'get',

@@ -101,12 +101,12 @@ describe('parsing properties', () => {
     ]);
   });
 
-  it('reads back what was written, for any given settings', () => {
+  it('reads back what was written, for any given settings', async () => {
     const set = fc.dictionary(
       fc.stringMatching(/^metricsProvider\.[\w.-]{0,12}$/),
       fc.stringMatching(/^([\wé:,./=\\-]( ?[\wé:,./=\\-]){0,10})?$/),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(set, (overrides) => {
         const settings = settingsOf({ set: overrides });
         const parsed = parseProperties(formatZooCfg(settings, [], CREDENTIAL));

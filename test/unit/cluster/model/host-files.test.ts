@@ -6,9 +6,9 @@ import { DEFAULT_SETTINGS } from '../../../../src/cluster/model/settings.js';
 import { failureOf } from '../../../support/failure-of.js';
 
 describe('--volume', () => {
-  it('reads back what it has formatted, with any characters in the paths', () => {
+  it('reads back what it has formatted, with any characters in the paths', async () => {
     const name = fc.stringMatching(/^[a-z][a-z, "$ü]{0,8}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(name), (names) => {
         const files = HOST_FILES.parse(names.map((each) => `/srv/${each}:/opt/${each}:ro`).join('\n'));
         expect(files).toHaveLength(names.length);

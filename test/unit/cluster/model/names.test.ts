@@ -25,8 +25,8 @@ describe('ensemble names', () => {
     },
   );
 
-  it('accepts only DNS labels of at most 32 characters', () => {
-    fc.assert(
+  it('accepts only DNS labels of at most 32 characters', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: fc.constantFrom('a', 'z', '0', '9', '-', '_', 'B', '.'), maxLength: 40 }),
         (name) => {

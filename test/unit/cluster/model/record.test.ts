@@ -53,7 +53,7 @@ describe('the record of an ensemble', () => {
     expect(readRecord({ ...labels, 'zkd.schema': '5' })?.settings.volume).toEqual([]);
   });
 
-  it('reads back for any settings', () => {
+  it('reads back for any settings', async () => {
     const settings = fc.record({
       size: fc.integer({ min: 1, max: 9 }),
       observers: fc.integer({ min: 0, max: 9 }),
@@ -61,7 +61,7 @@ describe('the record of an ensemble', () => {
       cpus: fc.option(fc.double({ min: 0.1, max: 256, noNaN: true })),
       growable: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(settings, (overrides) => {
         const record = sampleRecord(overrides);
         const [member] = sampleMembers(record);

@@ -122,8 +122,8 @@ describe('parsing a value', () => {
     expect([...SETTING_KEYS].sort()).toEqual(Object.keys(DEFAULT_SETTINGS).sort());
   });
 
-  it('reads back what it writes', () => {
-    fc.assert(
+  it('reads back what it writes', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 32, max: 60_000 }), fc.integer({ min: 100, max: 60_000 }), (mebibytes, tick) => {
         const heap = SETTINGS.heapBytes.parse(formatSetting('heapBytes', mebibytes * MEBIBYTE));
         return heap === mebibytes * MEBIBYTE && SETTINGS.tickTimeMs.parse(formatSetting('tickTimeMs', tick)) === tick;
@@ -209,8 +209,8 @@ describe('a zoo.cfg setting', () => {
     expect(JSON.stringify([failure.message, failure.details, failure.suggestions])).not.toContain('hunter2');
   });
 
-  it('never lets a value start a line of its own', () => {
-    fc.assert(
+  it('never lets a value start a line of its own', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (value) => {
         try {
           return !/[\r\n]/.test(parseZooSetting(`a=${value}`)[1]);

@@ -251,7 +251,7 @@ describe('an invalid file', () => {
       '<<',
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(bits, { maxLength: 14 }), async (parts) => {
+      fc.property(fc.array(bits, { maxLength: 14 }), async (parts) => {
         try {
           await parseSpecFile(parts.join(''), 'f');
           return true;

@@ -34,11 +34,11 @@ export ZOOKEEPER_INTERNAL_CONNECT='zkd-zk-1:2181,zkd-zk-2:2182'
 export HOSTS_ENTRY='127.0.0.1 zkd-zk-1 zkd-zk-2'`);
   });
 
-  it('is safe to eval with any value', () => {
+  it('is safe to eval with any value', async () => {
     const nasty = fc.string({
       unit: fc.constantFrom("'", '"', '$', '`', '\\', '(', ')', ';', '&', '|', ' ', '!', '*', '#', '~', 'x'),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(nasty, nasty, (connect, hosts) => {
         const lines = formatEnvironment({ ...ENVIRONMENT, ZKD_CONNECT: connect, HOSTS_ENTRY: hosts }, 'shell').split(
           '\n',

@@ -63,7 +63,7 @@ describe('ports for auto', () => {
 
   it('are the same for the same name, and lie outside the ephemeral port range', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.stringMatching(/^[a-z0-9]{1,32}$/),
         fc.integer({ min: 1, max: 9 }),
         fc.integer({ min: 0, max: 9 }),

@@ -102,9 +102,9 @@ describe('stopping or removing members', () => {
     expect(lossOf(members, 1)).toMatchObject({ code: 'refused' });
   });
 
-  it('is rejected exactly if an existing quorum would be lost', () => {
+  it('is rejected exactly if an existing quorum would be lost', async () => {
     const condition = fc.constantFrom<MemberCondition>('serving', 'observing', 'detached', 'not-serving');
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(condition, { minLength: 1, maxLength: 9 }),
         fc.array(fc.integer({ min: 1, max: 9 })),

@@ -44,8 +44,8 @@ const logs = values.map((all) =>
 const chunks = fc.integer({ min: 1, max: 300 });
 
 describe('a reader that skips damage', () => {
-  it('returns all other records after any flipped bit', () => {
-    fc.assert(
+  it('returns all other records after any flipped bit', async () => {
+    await fc.assert(
       fc.property(logs, chunks, (log, size) => {
         expectIntactRecords(log, log, size);
         for (let bit = 0; bit < (log.length - RESERVE_BYTES) * 8; bit += 1)
@@ -55,11 +55,11 @@ describe('a reader that skips damage', () => {
     );
   });
 
-  it('returns the records between and after overwritten blocks', () => {
+  it('returns the records between and after overwritten blocks', async () => {
     const log = logOf(1n, 40);
     const filler = fc.oneof(fc.constant(Uint8Array.of(0)), fc.uint8Array({ minLength: 1, maxLength: 8 }));
     const blocks = fc.array(fc.tuple(filler, fc.nat(log.length - RESERVE_BYTES - 600), fc.nat(300)), { maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(blocks, chunks, (all, size) => {
         const changed = Buffer.from(log);
         for (const [bytes, at, length] of all) changed.fill(bytes, at, at + length);

@@ -24,8 +24,8 @@ const logs = values.map((all) =>
 );
 const chunks = fc.integer({ min: 1, max: 300 });
 
-it('a log is read completely, whatever the size of its chunks', () => {
-  fc.assert(
+it('a log is read completely, whatever the size of its chunks', async () => {
+  await fc.assert(
     fc.property(logs, chunks, (log, size) => {
       expect(read(log, size)).toEqual({
         ends: read(log, log.length).ends,
@@ -36,8 +36,8 @@ it('a log is read completely, whatever the size of its chunks', () => {
   );
 });
 
-it('a log that is truncated, or ends in zeros too early, has all earlier records and counts as torn', () => {
-  fc.assert(
+it('a log that is truncated, or ends in zeros too early, has all earlier records and counts as torn', async () => {
+  await fc.assert(
     fc.property(logs, chunks, fc.nat(), fc.boolean(), (log, size, number, isZeroed) => {
       const at = 16 + (number % (log.length - RESERVE_BYTES - 16));
       const ends = read(log, size).ends.filter((end) => end <= at);
@@ -54,8 +54,8 @@ it('a log that is truncated, or ends in zeros too early, has all earlier records
   );
 });
 
-it('a log is damaged at the record that has a flipped bit', () => {
-  fc.assert(
+it('a log is damaged at the record that has a flipped bit', async () => {
+  await fc.assert(
     fc.property(logs, chunks, (log, size) => {
       const intact = read(log, size);
       for (let bit = 16 * 8; bit < intact.at * 8; bit += 1) {
@@ -67,9 +67,9 @@ it('a log is damaged at the record that has a flipped bit', () => {
   );
 });
 
-it('a log is damaged if anything overwrites its middle', () => {
+it('a log is damaged if anything overwrites its middle', async () => {
   const log = logOf(1n, 10);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 16, max: 300 }),
       fc.uint8Array({ minLength: 1, maxLength: 8 }),

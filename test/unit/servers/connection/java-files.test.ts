@@ -149,9 +149,9 @@ Client { // The section for ZooKeeper
     expect(JSON.stringify([message, suggestions, details])).not.toContain('s3cret');
   });
 
-  it('keeps any quoted value, with any spaces and comments between its tokens', () => {
+  it('keeps any quoted value, with any spaces and comments between its tokens', async () => {
     const gap = fc.constantFrom(' ', '\n\t', ' /* "; */ ', ' // }\n');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), gap, (value, space) => {
         const quoted = `"${value.replace(/["\\]/g, '\\$&')}"`;
         const content = ['Client', '{', 'a.B', 'required', 'password', '=', quoted, ';', '}', ';'].join(space);
@@ -168,7 +168,7 @@ Client { // The section for ZooKeeper
       fc.constantFrom('', '"', '\\', '/*', '{', '}', ';', '\n', '${'),
     );
     await fc.assert(
-      fc.asyncProperty(damage, async ([start, length, inserted]) => {
+      fc.property(damage, async ([start, length, inserted]) => {
         const content = intact.slice(0, start) + inserted + intact.slice(start + length);
         const outcome = await read(content).catch((error: unknown) => error as Error);
         if (!(outcome instanceof Error)) return;
@@ -189,8 +189,8 @@ describe('a keytab', () => {
     { minLength: 1 },
   );
 
-  it('lists each principal once, and not those of removed entries', () => {
-    fc.assert(
+  it('lists each principal once, and not those of removed entries', async () => {
+    await fc.assert(
       fc.property(principals, (names) => {
         const bytes = Buffer.concat([keytabOf(...names, ...names), sized(entryOf('removed/a/b/c@R'), -1)]);
         expect(listKeytabPrincipals(bytes)).toEqual([...new Set(names)]);
@@ -198,13 +198,13 @@ describe('a keytab', () => {
     );
   });
 
-  it('with any bytes has principals or is damaged, and a cut inside an entry is damage', () => {
-    fc.assert(
+  it('with any bytes has principals or is damaged, and a cut inside an entry is damage', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         expect(() => listKeytabPrincipals(Buffer.concat([keytabOf(), sized(Buffer.from(bytes))]))).not.toThrow();
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(principals, fc.integer({ min: 1, max: 25 }), (names, missing) => {
         expect(listKeytabPrincipals(keytabOf(...names).subarray(0, -missing))).toBeUndefined();
       }),
@@ -278,11 +278,11 @@ zookeeper.server.principal=zk/a
     expect((await failureOf(readClientConfig(save(content), rejectWarning))).message).toContain(cause);
   });
 
-  it('keeps any password among any other lines, and no warning quotes a line', () => {
+  it('keeps any password among any other lines, and no warning quotes a line', async () => {
     const escape = (value: string): string =>
       value.replace(/[^]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
     const password = fc.string({ unit: 'grapheme', minLength: 1 }).filter((value) => value === value.trim());
-    fc.assert(
+    await fc.assert(
       fc.property(password, fc.string(), (value, noise) => {
         const lines = [
           `${noise}s3cret`,

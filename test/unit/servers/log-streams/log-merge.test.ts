@@ -51,7 +51,7 @@ async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
 describe('merging by time', () => {
   it('yields every line once, sorted by time and then by source', async () => {
     await fc.assert(
-      fc.asyncProperty(sources(true), async (all) => {
+      fc.property(sources(true), async (all) => {
         const merged = await collect(mergeByTime(all.map((lines) => counted(lines).lines)));
         const expected = all.flat().sort((a, b) => byTime(a, b) || a.source - b.source || a.index - b.index);
         expect(merged).toEqual(expected);
@@ -61,7 +61,7 @@ describe('merging by time', () => {
 
   it('keeps the order of a source whose times are out of order', async () => {
     await fc.assert(
-      fc.asyncProperty(sources(false), async (all) => {
+      fc.property(sources(false), async (all) => {
         const merged = await collect(mergeByTime(all.map((lines) => counted(lines).lines)));
         for (const [source, lines] of all.entries())
           expect(merged.filter((line) => line.source === source)).toEqual(lines);
@@ -72,7 +72,7 @@ describe('merging by time', () => {
 
   it('holds one line of each source and no more', async () => {
     await fc.assert(
-      fc.asyncProperty(sources(true), async (all) => {
+      fc.property(sources(true), async (all) => {
         const counters = all.map((lines) => counted(lines));
         const taken = all.map(() => 0);
         for await (const { source } of mergeByTime(counters.map(({ lines }) => lines))) {
@@ -108,7 +108,7 @@ describe('merging by time', () => {
 describe('batches', () => {
   it('contain all lines in order, and exceed the size by at most one line', async () => {
     await fc.assert(
-      fc.asyncProperty(sources(true), fc.integer({ min: 1, max: 30 }), async ([lines = []], size) => {
+      fc.property(sources(true), fc.integer({ min: 1, max: 30 }), async ([lines = []], size) => {
         const batches = await collect(inBatches(counted(lines).lines, size));
         expect(batches.flat()).toEqual(lines);
         for (const batch of batches) {
@@ -121,9 +121,9 @@ describe('batches', () => {
 });
 
 describe('a position in a log', () => {
-  it('resumes without losing or repeating a line, wherever reading was interrupted', () => {
+  it('resumes without losing or repeating a line, wherever reading was interrupted', async () => {
     const times = fc.array(fc.nat(6), { maxLength: 30 }).map((all) => all.sort((a, b) => a - b));
-    fc.assert(
+    await fc.assert(
       fc.property(times, fc.array(fc.nat(30), { maxLength: 6 }), (all, cuts) => {
         const log = all.map((time, index): Numbered => ({
           time: timeOf(time),

@@ -116,9 +116,9 @@ describe('the hold decision', () => {
     for (const text of ['', 'junk', '{}', '[1,null,{"key":1}]']) expect(parseMemory(text)).toEqual([]);
   });
 
-  it('never duplicates or drops a registered server, and holds none for longer than the hold time', () => {
+  it('never duplicates or drops a registered server, and holds none for longer than the hold time', async () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         ids,
         fc.array(fc.tuple(fc.integer({ min: 1, max: 30_000 }), ids), { maxLength: 12 }),

@@ -138,8 +138,8 @@ const servers = fc.uniqueArray(
 );
 
 describe('any plan', () => {
-  it('results in exactly the desired servers, keeps existing ones in their slots, and leaves nothing to do', () => {
-    fc.assert(
+  it('results in exactly the desired servers, keeps existing ones in their slots, and leaves nothing to do', async () => {
+    await fc.assert(
       fc.property(servers, servers, fc.integer({ min: 1, max: 12 }), (before, after, free) => {
         const start = found([...before, ...Array.from({ length: free }, () => null)]);
         const result = planHaproxyChange(start, { servers: after, settings: SETTINGS });

@@ -2,9 +2,9 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { formatSections, parseSections } from '../../../../src/services/balancer/haproxy/sections.js';
 
-it('any text survives formatting and parsing as a section', () => {
+it('any text survives formatting and parsing as a section', async () => {
   const text = fc.oneof(fc.string(), fc.constantFrom('', '\n', '== b 3\n', '\n== b 0', 'é\n== a 1\nx'));
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, text, (a, b, c) => {
       expect(Object.fromEntries(parseSections(Buffer.from(formatSections({ a, b, c }))))).toEqual({ a, b, c });
     }),

@@ -22,7 +22,7 @@ describe('concurrent writers and readers', () => {
     const step = fc.constantFrom('short', 'short', 'short', 'long', 'gone');
     const scripts = fc.array(fc.array(step, { minLength: 1, maxLength: 6 }), { minLength: 2, maxLength: 4 });
     await fc.assert(
-      fc.asyncProperty(scripts, async (all) => {
+      fc.property(scripts, async (all) => {
         const { open, read, leftovers } = await createConfigurationWorld();
         const revisions = new Map<number, string>();
         let isOver = false;
@@ -138,7 +138,7 @@ describe('a change', () => {
       .map(([app = '', ...rest]) => [app, ...rest].join('.'));
     const values = fc.dictionary(key, fc.constantFrom(null, '3', '4'), { minKeys: 1, maxKeys: 6 });
     await fc.assert(
-      fc.asyncProperty(before, fc.array(values, { minLength: 1, maxLength: 3 }), async (nodes, changes) => {
+      fc.property(before, fc.array(values, { minLength: 1, maxLength: 3 }), async (nodes, changes) => {
         const { server, change, read } = await createConfigurationWorld();
         for (const [at, data] of Object.entries(nodes)) server.put(at, { data });
         for (const requested of changes) {

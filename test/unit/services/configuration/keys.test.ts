@@ -25,10 +25,10 @@ describe('keys', () => {
     expect(keyOfPath('/config', '/config/app/.hidden')).toBeUndefined();
   });
 
-  it('are below each of their folders, but not below a partial name', () => {
+  it('are below each of their folders, but not below a partial name', async () => {
     const part = fc.stringMatching(/^[a-z,-]{1,3}$/);
     const parts = fc.array(part, { minLength: 1, maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(parts, parts, (one, other) => {
         const key = parseKey(one.join('.'));
         const prefix = parseKey(other.join('/'));

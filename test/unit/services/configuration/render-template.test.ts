@@ -234,12 +234,12 @@ describe('bytes', () => {
     expect(result.equals(Buffer.concat([Buffer.from([0xe4, 0xa0]), value, Buffer.from([0x0a, 0xff])]))).toBe(true);
   });
 
-  it('of any kind pass through a template next to any text', () => {
+  it('of any kind pass through a template next to any text', async () => {
     const bytes = fc.oneof(
       fc.uint8Array(),
       fc.string({ unit: fc.constantFrom('a', 'é', '\u{1f600}', '\0', '\ufeff') }).map((text) => Buffer.from(text)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, bytes, (one, other) => {
         const text = `${textOf(one)}\u{1f600}${textOf(other)}`;
         expect(bytesOf(text).equals(Buffer.concat([one, Buffer.from('\u{1f600}'), other]))).toBe(true);

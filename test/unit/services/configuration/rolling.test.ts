@@ -27,12 +27,12 @@ describe('a rolling delivery', () => {
     expect(nextTargets([target('a', true, 'failed'), target('b', true, 'in-flight'), target('c')], 3)).toEqual([]);
   });
 
-  it('reaches every container, and never makes more unavailable than allowed', () => {
-    fc.assert(
+  it('reaches every container, and never makes more unavailable than allowed', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.boolean(), { maxLength: 12 }),
         fc.integer({ min: 1, max: 5 }),
-        fc.infiniteStream(fc.nat()),
+        fc.iterator(fc.nat(), { minLength: Infinity }),
         (healthy, limit, luck) => {
           const targets = healthy.map((isHealthy, index) => target(String(index), isHealthy));
           const underWay = (): NamedUpdateTarget[] => targets.filter(({ progress }) => progress === 'in-flight');

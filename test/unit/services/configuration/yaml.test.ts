@@ -192,7 +192,7 @@ describe('an exported file', () => {
       fc.constant(null),
     );
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.uniqueArray(fc.tuple(key, value), { minLength: 1, selector: ([name]) => name }),
         async (entries) => {
           const values = new Map<string, FileValue>(entries);

@@ -90,10 +90,10 @@ describe('deadlock detection', () => {
     expect(deadlocks(...locks)).toEqual(expected);
   });
 
-  it('finds exactly the cycles among sessions that hold one mutex each', () => {
+  it('finds exactly the cycles among sessions that hold one mutex each', async () => {
     const sessions = Array.from('abcdefgh');
     // Each session holds the lock with its own name, and waits for at most one other lock.
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.option(fc.nat(7)), { minLength: 8, maxLength: 8 }), (wants) => {
         const awaitedBy = (one: string): string | undefined => sessions[wants[sessions.indexOf(one)] ?? -1];
         // Each lock has at most one waiter, so that the order in the queue does not matter.

@@ -24,8 +24,8 @@ describe('the validity of a proof', () => {
     expect(rules(30_000, undefined, 2000, true)).toMatchObject({ renewMs: 3000, validMs: 26_500 });
   });
 
-  it('is never longer with an unknown tick than with the longest possible one', () => {
-    fc.assert(
+  it('is never longer with an unknown tick than with the longest possible one', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 6000, max: 60_000 }),
         fc.double({ min: 0.1, max: 0.5, noNaN: true }),
@@ -38,7 +38,7 @@ describe('the validity of a proof', () => {
     );
   });
 
-  it('leaves time for another proof and for the grace period before another contender can get the lock', () => {
+  it('leaves time for another proof and for the grace period before another contender can get the lock', async () => {
     const requests = fc.record({
       sessionMs: fc.integer({ min: 1, max: 120_000 }),
       tickMs: fc.option(fc.integer({ min: 1, max: 20_000 })),
@@ -46,7 +46,7 @@ describe('the validity of a proof', () => {
       graceMs: fc.option(fc.nat(60_000), { nil: undefined }),
       connectedAt: fc.constant(at(0)),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(requests, (request) => {
         let found;
         try {

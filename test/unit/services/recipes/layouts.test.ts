@@ -66,14 +66,14 @@ describe('the name of a contender', () => {
     expect(parseContenderName(name)).toBeUndefined();
   });
 
-  it('is parsed with any sequence number', () => {
+  it('is parsed with any sequence number', async () => {
     const writers = [
       ...Object.values(curator),
       ...Object.values(kazoo),
       ...Object.values(zookeeper),
       ...Object.values(others),
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...writers), anyNumber, (write, number) => {
         expect(parseContenderName(write(number))?.number).toBe(numbered(number));
       }),
@@ -95,10 +95,10 @@ describe('the order of contenders', () => {
     ["ZooKeeper's lock in Java, which takes a minus for the dash", zookeeper.javaLock, byValue(behind('-'))],
     ["ZooKeeper's election", zookeeper.election, byValue(behind('n_'))],
     ["Mesos' election", others.mesos, byValue(behind('info_'))],
-  ])('is that of the client itself, even after the numbers have overflowed: %s', (_, write, compare) => {
+  ])('is that of the client itself, even after the numbers have overflowed: %s', async (_, write, compare) => {
     // ZooKeeper's lock cannot parse -2^31 after it has dropped the sign.
     const numbers = fc.uniqueArray(anyNumber, { minLength: 2, selector: Math.abs });
-    fc.assert(
+    await fc.assert(
       fc.property(numbers, (drawn) => {
         const names = drawn.filter((number) => number !== -(2 ** 31)).map((number) => write(number));
         const [group = []] = groupByFamily(names).groups.values();
@@ -116,14 +116,14 @@ describe('the order of contenders', () => {
     ).toEqual([1, 2, 3]);
   });
 
-  it('puts a writer before the reader with the same number', () => {
+  it('puts a writer before the reader with the same number', async () => {
     const names = [curator.read(4, 'a'), curator.write(4, 'b'), curator.read(5), curator.write(3)];
     const read = (listed: readonly string[]) =>
       groupByFamily(listed)
         .groups.get('curator-read-write')
         ?.map(({ name }) => name);
     expect(read(names)).toEqual([curator.write(3), curator.write(4, 'b'), curator.read(4, 'a'), curator.read(5)]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray(names, { minLength: 4 }), (listed) => {
         expect(read(listed)).toEqual(read(names));
       }),
@@ -132,7 +132,7 @@ describe('the order of contenders', () => {
 });
 
 describe('the children of a path', () => {
-  it('are grouped by recipe, and none is lost or counted twice', () => {
+  it('are grouped by recipe, and none is lost or counted twice', async () => {
     const write = fc.constantFrom<(number: number) => string>(
       curator.mutex,
       curator.read,
@@ -141,7 +141,7 @@ describe('the children of a path', () => {
       (n) => `x${n}`,
     );
     const name = fc.tuple(write, anyNumber).map(([made, number]) => made(number));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(name), (names) => {
         const { groups, others: rest } = groupByFamily(names);
         const found = [...groups.values()].flat().map((one) => one.name);

@@ -65,8 +65,8 @@ describe('a queue', () => {
     others.mesos,
   ];
 
-  it('without readers has exactly one holder, and each waiter waits for the one right before it', () => {
-    fc.assert(
+  it('without readers has exactly one holder, and each waiter waits for the one right before it', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(...writers), fc.uniqueArray(fc.nat(), { minLength: 1 }), (write, numbers) => {
         const line = queueOf(...numbers.map((number) => write(number)));
         expect(line.map(({ position }) => position)).toEqual(line.map((__, index) => index));
@@ -77,9 +77,9 @@ describe('a queue', () => {
     );
   });
 
-  it('lets each waiter wait only for earlier contenders, so that it has no cycle', () => {
+  it('lets each waiter wait only for earlier contenders, so that it has no cycle', async () => {
     const contender = fc.tuple(fc.constantFrom(curator.read, curator.write), anyNumber);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(contender, { selector: ([, number]) => number }), (drawn) => {
         const line = queueOf(...drawn.map(([write, number]) => write(number)));
         line.forEach(({ waitsFor, position }, index) => {
@@ -93,7 +93,7 @@ describe('a queue', () => {
     );
   });
 
-  it('agrees with the blockers that zkd itself waits for', () => {
+  it('agrees with the blockers that zkd itself waits for', async () => {
     const kinds: Record<string, QueueKind> = { exclusive: 'mutex', read: 'read', write: 'write', leader: 'latch' };
     const line = fc.oneof(
       fc.uniqueArray(anyNumber).map((numbers) => numbers.map((number) => curator.mutex(number))),
@@ -102,7 +102,7 @@ describe('a queue', () => {
         .uniqueArray(anyNumber)
         .map((numbers) => numbers.map((number) => (number % 3 ? curator.read(number) : curator.write(number)))),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(line, (names) => {
         for (const { contender, waitsFor } of queueOf(...names)) {
           const before = blockersOf(kinds[contender.mode] ?? 'mutex', contender.name, names);

@@ -90,7 +90,7 @@ const anyName = fc.oneof(clientName, composedName, composedName, fc.stringMatchi
 
 describe.each<Kind>(['mutex', 'read', 'write', 'semaphore', 'latch'])('a contender of the kind %s', (kind) => {
   it('waits for or refuses each name as zkd 0.10.0 does', async () => {
-    const property = fc.asyncProperty(anyName, fc.boolean(), async (name, isInLeases) => {
+    const property = fc.property(anyName, fc.boolean(), async (name, isInLeases) => {
       const released = releasedOutcomeOf(kind, name, isInLeases);
       expect(await outcomeOf(kind, name, isInLeases)).toBe(released);
     });

@@ -170,7 +170,7 @@ describe('an invalid record', () => {
     expect(parse(data)).toMatchObject({ problem });
   });
 
-  it('is always reported as a problem, and never throws', () => {
+  it('is always reported as a problem, and never throws', async () => {
     const junk = fc.oneof(
       fc.uint8Array().map((bytes) => Buffer.from(bytes)),
       fc.json().map((json) => Buffer.from(json)),
@@ -187,7 +187,7 @@ describe('an invalid record', () => {
         )
         .map((value) => Buffer.from(JSON.stringify(value))),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(junk, fc.stringMatching(/^[A-Za-z0-9_=-]{1,30}$/), (data, node) => {
         const { problem, address, port } = parseRecord(`/docker/web/${node}`, data);
         expect(problem === null).toBe(address !== null && port !== null);

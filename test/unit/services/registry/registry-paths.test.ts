@@ -16,8 +16,8 @@ it.each([
   expect(decodeName(node)).toBe(name);
 });
 
-it('any name is encoded as a valid znode name, and decoded again', () => {
-  fc.assert(
+it('any name is encoded as a valid znode name, and decoded again', async () => {
+  await fc.assert(
     fc.property(fc.string({ minLength: 1, unit: 'grapheme' }), (name) => {
       checkPath(instancePath('/docker', name, name));
       expect(decodeName(encodeName(name))).toBe(name);

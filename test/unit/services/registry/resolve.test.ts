@@ -109,7 +109,7 @@ describe('hash', () => {
 it('no strategy ever chooses an unusable instance', async () => {
   const { pick } = await world();
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.record({ weight: fc.nat(5), usable: fc.boolean() }), { minLength: 1, maxLength: 6 }),
       fc.constantFrom('round-robin' as const, 'random' as const, 'hash' as const),
       async (given, strategy) => {

@@ -99,7 +99,7 @@ describe('the plan', () => {
 });
 
 describe('the labels', () => {
-  it('are read back by the agent unchanged, whatever they contain', () => {
+  it('are read back by the agent unchanged, whatever they contain', async () => {
     const text = fc.string({ unit: 'binary', minLength: 1 });
     const tag = text.filter((word) => !word.endsWith('\\'));
     const given = fc.record({
@@ -112,7 +112,7 @@ describe('the labels', () => {
       health: fc.constantFrom('required', 'ignore'),
       payload: fc.constantFrom('none', 'spring'),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(given, (facts) => {
         const { labels = {}, image } = appContainer(request(facts), 'web-1');
         const rules = { advertise: 'network', isExplicit: true, tags: [], payload: 'none' } as const;

@@ -109,7 +109,7 @@ const applyChange = fc.record({
 
 it('restores a healthy ensemble from any state in one run, and then has nothing to do', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom({ size: 3 }, { size: 1 }, { size: 3, observers: 1 }),
       fc.array(applyChange, { maxLength: 8 }),
       async (explicitSettings, changes) => {
