@@ -140,6 +140,7 @@ module.exports = {
     only('koffi', '^src/zookeeper/kerberos/gssapi\\.ts$'),
     only('chalk', '^src/cli/terminal/style\\.ts$'),
     only('cli-table3', '^src/cli/terminal/table\\.ts$'),
+    only('string-width', '^src/cli/terminal/text-width\\.ts$'),
     only('inquirer', '^src/cli/terminal/prompt\\.ts$'),
     only('log-update', '^src/cli/terminal/redraw\\.ts$'),
     only('execa', '^src/runtime/'),

@@ -18,6 +18,8 @@ const NODE_MODULES = [
 const OCLIF_LIBRARIES = ['ansi-escapes', 'ejs', 'lilconfig', 'minimatch', 'tinyglobby'];
 /** Libraries that zkd needs only to read a user's file. */
 const FILE_LIBRARIES = ['@exodus/bytes/encoding-lite.js', 'jsonc-parser'];
+/** The library that zkd needs only to measure unusual characters. Its default export is a function. */
+const WIDTH_LIBRARY = 'string-width';
 /** The table of commands, which zkd needs only to print a suggestion. */
 const COMMAND_TABLE = './commands.json';
 
@@ -44,6 +46,8 @@ const matchAny = (ids) => new RegExp(`^(${ids.join('|')})$`);
 const fileOf = (id) => `library-${parse(id).name}.js`;
 
 function isDelayed(id, importer) {
+  // Other libraries have their own releases of it.
+  if (id === WIDTH_LIBRARY) return importer.endsWith('.ts');
   if (importer.endsWith('.ts')) return [...NODE_MODULES, ...FILE_LIBRARIES, COMMAND_TABLE].includes(id);
   return /node_modules[\\/](@oclif[\\/]core|docker-modem)[\\/]/.test(importer);
 }
@@ -58,6 +62,10 @@ module.exports = new Proxy({}, {
   get: (_, name) => (name === '__esModule' ? undefined : load()[name]),
   ${hasOnlyDefault ? '' : 'getPrototypeOf: load,'}
 });`;
+
+/** Returns a module that forwards each call to the default export. */
+const functionStubOf = (expression) => `let loaded;
+module.exports = (...args) => (loaded ??= ${expression}).default(...args);`;
 
 /** Delays the built files that contain those modules. The bundler reads each import only where the code uses it. */
 function delayOwnFiles(code, fileName, chunks) {
@@ -77,7 +85,10 @@ export const loadAtFirstUse = {
   renderChunk: (code, { fileName }, _, { chunks }) => delayOwnFiles(code, fileName, chunks),
   resolveId: {
     filter: {
-      id: [matchAny([...NODE_MODULES, ...OCLIF_LIBRARIES, ...FILE_LIBRARIES, COMMAND_TABLE]), /^\.\/library-/],
+      id: [
+        matchAny([...NODE_MODULES, ...OCLIF_LIBRARIES, ...FILE_LIBRARIES, WIDTH_LIBRARY, COMMAND_TABLE]),
+        /^\.\/library-/,
+      ],
     },
     async handler(id, importer = '', { kind }) {
       if (importer.startsWith(STUB_PREFIX)) return { id, external: true };
@@ -94,7 +105,9 @@ export const loadAtFirstUse = {
     handler(stubId) {
       const id = stubId.slice(STUB_PREFIX.length);
       const path = NODE_MODULES.includes(id) ? id : `./${fileOf(id)}`;
-      return { code: stubOf(`require('${path}')`, id === COMMAND_TABLE), moduleType: 'js' };
+      const expression = `require('${path}')`;
+      const code = id === WIDTH_LIBRARY ? functionStubOf(expression) : stubOf(expression, id === COMMAND_TABLE);
+      return { code, moduleType: 'js' };
     },
   },
 };

@@ -1,6 +1,6 @@
 /** Formats tables without borders. This is the only importer of cli-table3. */
 import Table from 'cli-table3';
-import stringWidth from 'string-width';
+import { strlen } from 'cli-table3/src/utils.js';
 import { escapeField } from '../../runtime/text/encode-text.js';
 import { renderFields, type Field } from './fields.js';
 import {
@@ -12,6 +12,7 @@ import {
   type MeasuredColumn,
 } from './fit-columns.js';
 import { asLine, markColourCodes, type Style } from './style.js';
+import { measureSimpleText } from './text-width.js';
 
 const NO_BORDERS = Object.fromEntries(
   'top top-mid top-left top-right bottom bottom-mid bottom-left bottom-right left left-mid mid mid-mid right right-mid'
@@ -22,6 +23,12 @@ const NO_BORDERS = Object.fromEntries(
 const ROWS_PER_BATCH = 50;
 
 type Cells = readonly string[];
+
+/**
+ * Measures a cell as cli-table3 does, because it cuts off text that is wider than its column. It counts more columns
+ * than `measureText` for some scripts, such as Thai.
+ */
+const measureCell = (cell: string): number => measureSimpleText(cell) ?? strlen(cell);
 
 export interface TableLayout {
   readonly style: Style;
@@ -46,8 +53,7 @@ export function* tableParts(
   const widths = headings.map(() => 1);
   const measure = (row: Cells): string[] => {
     const cells = row.map((cell) => asLine(escapeField(cell)));
-    // Measure the width in the same way as cli-table3, which cuts off text that is wider than its column.
-    for (const [column, cell] of cells.entries()) widths[column] = Math.max(widths[column] ?? 1, stringWidth(cell));
+    for (const [column, cell] of cells.entries()) widths[column] = Math.max(widths[column] ?? 1, measureCell(cell));
     return cells;
   };
   const titles = measure(headings.map(({ title }) => style.faint(title)));

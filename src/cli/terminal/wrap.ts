@@ -3,8 +3,8 @@
  * wraps it at the right place. A command that is copied from the screen therefore stays one line, and cannot run
  * without its last flags.
  */
-import stringWidth from 'string-width';
 import { asLine, asMessage, markColourCodes } from './style.js';
+import { measureText } from './text-width.js';
 
 /**
  * Matches a word and the spaces before it. Spaces inside shell quotes count as part of the word, because padding there
@@ -26,7 +26,7 @@ export function wrapLine(line: string, width: number): string {
   const words = Array.from(line.matchAll(WORD), ([, spaces = '', text = '']) => ({
     spaces: spaces.length,
     text,
-    width: stringWidth(asLine(text)),
+    width: measureText(asLine(text)),
   }));
   const indent = findIndent(words, width);
   let wrapped = '';
@@ -46,7 +46,7 @@ export function wrapLine(line: string, width: number): string {
 
 /** Returns how many rows the lines take in a terminal of this width. */
 export const countRows = (lines: readonly string[], width: number): number =>
-  lines.reduce((rows, line) => rows + Math.max(1, Math.ceil(stringWidth(asLine(line)) / width)), 0);
+  lines.reduce((rows, line) => rows + Math.max(1, Math.ceil(measureText(asLine(line)) / width)), 0);
 
 /** Wraps each line of a message, which is then written through {@link asMessage}. */
 export function wrapMessage(text: string, width: number): string {

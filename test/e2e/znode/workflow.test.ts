@@ -164,4 +164,6 @@ fs.readFileSync = (...args) => {
   expect(modules).not.toContain('src/cli/terminal/table.ts');
   for (const library of ['zookeeper', 'dockerode', 'inquirer', 'execa', 'yaml'])
     expect(modules).not.toContain(`node_modules/${library}/`);
+  // oclif has its own, smaller release of this library.
+  expect(modules).not.toContain('// node_modules/string-width/');
 });

@@ -1,5 +1,4 @@
 /** Formats one interval of `cluster top`. */
-import stringWidth from 'string-width';
 import { formatSize } from '../../../runtime/text/quantities.js';
 import {
   describeFailure,
@@ -10,6 +9,7 @@ import {
 } from '../../../operations/top/index.js';
 import { asLine, type Style } from '../../terminal/style.js';
 import type { TableLayout } from '../../terminal/table.js';
+import { measureText } from '../../terminal/text-width.js';
 import { countRows, wrapLine } from '../../terminal/wrap.js';
 import { renderTable, type Column } from '../common/list.js';
 import { formatLastOperation } from '../sessions/operation.js';
@@ -37,9 +37,9 @@ function formatBytes(bytes: number): string {
 /** Truncates the name of a znode or a container, so that its row stays on one line. */
 function shorten(name: string, windowWidth: number): string {
   const width = Math.max(MIN_NAME_WIDTH, windowWidth - OTHER_COLUMNS_WIDTH);
-  if (stringWidth(asLine(name)) <= width) return name;
+  if (measureText(asLine(name)) <= width) return name;
   const characters = Array.from(name).slice(0, width);
-  while (stringWidth(asLine(characters.join(''))) >= width) characters.pop();
+  while (measureText(asLine(characters.join(''))) >= width) characters.pop();
   return `${characters.join('')}…`;
 }
 

@@ -1,8 +1,8 @@
 /** Lays out the queue of a lock or an election. Details that do not fit the terminal move below their client. */
-import stringWidth from 'string-width';
 import type { DeclaredOwner } from '../../../servers/sessions/index.js';
 import { withJob } from '../../../services/recipes/index.js';
 import type { TableLayout } from '../../terminal/table.js';
+import { measureText } from '../../terminal/text-width.js';
 
 export interface QueueRow {
   readonly mark: string;
@@ -44,7 +44,7 @@ export function renderQueueTable(rows: readonly QueueRow[], { style, width }: Ta
   const arranged = arrange(moved);
   const widths = measureColumns(arranged);
   const pad = (cells: readonly string[]): string[] =>
-    cells.map((cell, column) => cell + ' '.repeat((widths[column] ?? 0) - stringWidth(cell)));
+    cells.map((cell, column) => cell + ' '.repeat((widths[column] ?? 0) - measureText(cell)));
   const join = (cells: readonly string[]): string => `${GAP}${cells.join(GAP)}`.trimEnd();
   const headings = join([...pad(HEADINGS), moved.includes('session') ? '' : 'SESSION']);
   const lines = arranged.flatMap(({ row, cells, tail, notes }) => {
@@ -71,7 +71,7 @@ function arrangeRow(row: QueueRow, moved: readonly Detail[]): ArrangedRow {
 const joinDetails = (details: readonly string[]): string => details.filter(Boolean).join(', ');
 
 const measureColumns = (rows: readonly ArrangedRow[]): number[] =>
-  HEADINGS.map(({ length }, column) => Math.max(length, ...rows.map(({ cells }) => stringWidth(cells[column] ?? ''))));
+  HEADINGS.map(({ length }, column) => Math.max(length, ...rows.map(({ cells }) => measureText(cells[column] ?? ''))));
 
 /** Returns the width of the longest row. The URL of a job does not count, because it may wrap at the end of its row. */
 function measureTable(rows: readonly ArrangedRow[]): number {
