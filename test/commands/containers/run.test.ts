@@ -358,7 +358,7 @@ describe('the ensemble of containers run', () => {
     });
     await world.engine.createNetwork({ name: 'app' });
     const { exitCode, stderr } = await run(['--connect', 'zk1,zk2:2182/app', '--network', 'app', 'web:1']);
-    const advice = `${NO_AGENT} --filter network=app --connect zk1,zk2:2182/app\n`;
+    const advice = `${NO_AGENT} --filter network=app --connect zk1:2181,zk2:2182/app\n`;
     expect([exitCode, stderr]).toEqual([0, expect.stringContaining(advice)]);
     expect(specOf('web-1')).toMatchObject({
       network: 'app',
