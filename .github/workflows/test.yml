@@ -18,13 +18,13 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 26
       - run: npm ci --ignore-scripts
       - run: npm run build
       - run: npm run check
 
   linux:
-    name: Shard ${{ matrix.shard }} with ${{ matrix.image || 'the built image' }} on Node.js ${{ matrix.node }}
+    name: Shard ${{ matrix.shard }} with ${{ matrix.image || 'the built image' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     strategy:
@@ -32,17 +32,11 @@ jobs:
       matrix:
         image: ['', 'zookeeper:3.9']
         shard: [1/4, 2/4, 3/4, 4/4]
-        # One image runs on the oldest Node.js that zkd supports, and the other on one that is still maintained.
-        include:
-          - image: ''
-            node: 20
-          - image: zookeeper:3.9
-            node: 24
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
       # Root installs what the tests need. Ubuntu has no package of Chromium, so the browser tests do not run.
       - run: sudo env "PATH=$PATH" ${IMAGE:+"ZKD_TEST_IMAGE=$IMAGE"} npm run test:all -- --shard="$SHARD"
         env:
@@ -57,7 +51,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci --ignore-scripts
       - run: npm run build
       - run: npm run test:unit

@@ -16,7 +16,7 @@ const LOAD = `node -e 'setInterval(() => fetch("http://127.0.0.1:8080/", { metho
 it('the example project serves, deploys without a failed request, and recovers from a restart of its engine', async () => {
   for (const one of [image, 'zkd/haproxy:2.6']) await hosts.load('host1', one);
   // There is no image registry here, and the image of zkd has Node.
-  await succeed(`docker tag ${image} zkd && docker tag ${image} node:20 && docker tag zkd/haproxy:2.6 haproxy:2.6`);
+  await succeed(`docker tag ${image} zkd && docker tag ${image} node:26 && docker tag zkd/haproxy:2.6 haproxy:2.6`);
   await succeed(`mkdir -p .docker/cli-plugins && ln -s ${COMPOSE} .docker/cli-plugins/ && cp -r ${PROJECT} .`);
   await succeed('zkd cluster up zk && cd shop && docker compose up --detach');
   await see(REQUEST, 'Hello from version 1');

@@ -16,9 +16,7 @@ export interface Job {
 }
 
 interface Matrix {
-  readonly image?: readonly string[];
   readonly shard?: readonly string[];
-  readonly include?: readonly { readonly image: string; readonly node: number }[];
 }
 
 interface Step {

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { REQUIRED_RELEASE } from '../../bin/lib/build-node.js';
 import { ACTIONLINT } from '../support/machines/machine.js';
 import { readWorkflow, WORKFLOW_FOLDER, type Job } from '../support/workflows.js';
 
@@ -20,6 +21,12 @@ function listPrerequisites(job: Job | undefined): string[] {
 it('the workflows pass actionlint', { tags: ['actionlint'] }, () => {
   const files = readdirSync(WORKFLOW_FOLDER).map((name) => WORKFLOW_FOLDER + name);
   expect(spawnSync(ACTIONLINT, files, { encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });
+});
+
+it('the workflows use the release of Node that zkd requires', () => {
+  const steps = [release, tests].flatMap(({ jobs }) => Object.values(jobs)).flatMap((job) => job.steps ?? []);
+  const releases = steps.flatMap((step) => step.with?.['node-version'] ?? []);
+  expect(new Set(releases)).toEqual(new Set([REQUIRED_RELEASE]));
 });
 
 describe('a tag', () => {
@@ -42,14 +49,6 @@ describe('the tests', () => {
     const shards = tests.jobs['linux']?.strategy?.matrix.shard ?? [];
     expect(shards.length).toBeGreaterThan(1);
     expect(shards).toEqual(shards.map((_shard, index) => `${index + 1}/${shards.length}`));
-  });
-
-  it('run on Node 20 with one image, and on Node 24 with the other', () => {
-    const { strategy, steps = [] } = tests.jobs['linux'] as Job;
-    const { image: images, include = [] } = strategy?.matrix ?? {};
-    expect(include.map(({ image }) => image)).toEqual(images);
-    expect(include.map(({ node }) => node)).toEqual([20, 24]);
-    expect(steps.flatMap((step) => step.with?.['node-version'] ?? [])).toEqual(['${{ matrix.node }}']);
   });
 
   it('include those that the short run leaves out', () => {

@@ -9,7 +9,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - name: Install zkd from the archive in this repository
         run: npm install --global ./vendor/zkd.tgz
       - name: Run the tests

@@ -6,7 +6,7 @@ jobs:
   test:
     runs-on: ubuntu-latest
     container:
-      image: node:24
+      image: node:26
       options: --dns-option ndots:0 --dns-search .
     steps:
       - uses: actions/checkout@v7

@@ -11,7 +11,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: npm install --global ./vendor/zkd.tgz
       - run: zkd cluster up --size 1 --client-port auto
       - run: zkd containers run --service shop --port 80 --replicas 2 --wait nginx:1.28

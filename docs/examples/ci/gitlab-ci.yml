@@ -1,6 +1,6 @@
 # Save as .gitlab-ci.yml
 test:
-  image: node:24
+  image: node:26
   services: ['docker:dind']
   variables:
     DOCKER_HOST: tcp://docker:2376

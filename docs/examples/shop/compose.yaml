@@ -21,7 +21,7 @@ x-zkd: &zkd
 
 services:
   web:
-    image: node:20
+    image: node:26
     entrypoint: [node, /shop/server.mjs]
     volumes: ['.:/shop:ro']
     environment:
