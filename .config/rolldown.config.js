@@ -58,6 +58,7 @@ const asCommonJs = {
 export default defineConfig({
   input: Object.fromEntries(loadedByName.map((name) => [name, join(root, 'src', `${name}.ts`)])),
   platform: 'node',
+  transform: { target: 'node26' },
   // `zookeeper` is an optional client that is compiled on installation. oclif loads `typescript` only to run sources,
   // which the build never does.
   external: ['zookeeper', 'typescript'],

@@ -1,6 +1,6 @@
-// Loads the files of `dist` with V8's code cache, because compiling them takes longer than most commands do. Node has a
-// cache of its own only from release 22. Run as a program, which the build does, this file writes a cache next to each
-// file of `dist`. An installed package has no such files, so there zkd keeps the cache in the user's cache folder.
+// Loads the files of `dist` with V8's code cache, because compiling them takes longer than most commands do. Run as a
+// program, which the build does, this file writes a cache next to each file of `dist`. An installed package has no such
+// files, so there zkd keeps the cache in the user's cache folder.
 const {
   chmodSync,
   existsSync,
@@ -17,7 +17,7 @@ const { createRequire } = require('node:module');
 const { homedir } = require('node:os');
 const { dirname, isAbsolute, join, resolve, sep } = require('node:path');
 const { Script } = require('node:vm');
-const { crc32, gzipSync } = require('node:zlib');
+const { crc32 } = require('node:zlib');
 
 const DIST = resolve(__dirname, '../../dist') + sep;
 const cachePathOf = (file) => `${file}c`;
@@ -32,8 +32,6 @@ const compile = (file, cachedData) =>
 const CHECKSUM_BYTES = 4;
 
 function checksumOf(data) {
-  // Node has `crc32` only since 20.15. A gzip file ends with the same checksum, followed by four bytes of length.
-  if (!crc32) return gzipSync(data, { level: 0 }).subarray(-8, -4);
   const checksum = Buffer.alloc(CHECKSUM_BYTES);
   checksum.writeUInt32LE(crc32(data));
   return checksum;

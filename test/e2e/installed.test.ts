@@ -1,7 +1,4 @@
-/**
- * Packs zkd, installs it with the oldest release of Node, and also starts it with the newest one.
- * test/soak/installed.test.ts covers every installation method of the manual with all releases.
- */
+/** Packs zkd, and installs it. test/soak/installed.test.ts covers every installation method of the manual. */
 // @module-tag node-releases
 import { chown, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -15,41 +12,35 @@ import {
   expectVersion,
   expectWorking,
   Home,
-  NODE_RELEASES,
   openStrangersRegistry,
   pack,
   type Packed,
 } from '../support/machines/installation.js';
-import { isSoak, itInSoak } from '../support/run/long-forms.js';
+import { itInSoak } from '../support/run/long-forms.js';
 import { useEnsembles } from '../support/scenario.js';
 import { codeBlocksOf, readManual } from '../support/scenarios/manual-section.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const ensembles = useEnsembles();
+const NPM_CLIENT = { ZKD_CLIENT: 'zookeeper' };
 
 let folder: string;
 let packed: Packed;
 const homes: Home[] = [];
-const homeWith = async (release: number): Promise<Home> => {
-  const home = await Home.create(release);
+async function createHome(): Promise<Home> {
+  const home = await Home.create();
   homes.push(home);
   return home;
-};
-const installed = new Map<number, Promise<Home>>();
-/**
- * Returns a home folder with the archive installed. It is shared per release, because npm is slower than most tests.
- */
-function installedOn(release: number): Promise<Home> {
-  const install = async (): Promise<Home> => {
-    const home = await homeWith(release);
-    const { exitCode, stderr } = await home.install(packed.archive);
-    expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
-    return home;
-  };
-  const home = installed.get(release) ?? install();
-  installed.set(release, home);
+}
+async function installInNewHome(): Promise<Home> {
+  const home = await createHome();
+  const { exitCode, stderr } = await home.install(packed.archive);
+  expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
   return home;
 }
+let installation: Promise<Home> | undefined;
+/** Returns a home folder with the archive installed. It is shared, because npm is slower than most tests. */
+const shareInstallation = (): Promise<Home> => (installation ??= installInNewHome());
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-installed-'));
   packed = await pack(folder);
@@ -91,37 +82,43 @@ describe('the archive', () => {
   });
 });
 
-it.each(isSoak ? NODE_RELEASES : [NODE_RELEASES[0]])(
-  'installed on Node %s, it needs no compiler, no install scripts and no other packages',
-  async (release) => {
-    const home = await installedOn(release);
-    expect(await readdir(join(home.folder, 'prefix/lib/node_modules'))).toEqual(['zkd']);
-    await expect(readdir(join(home.package, 'node_modules'))).rejects.toThrow('ENOENT');
-    await expectCommandsWork(home, (await ensembles.share()).cluster);
-  },
-);
+it('the installed package needs no compiler, no install scripts and no other packages', async () => {
+  const home = await shareInstallation();
+  expect(await readdir(join(home.folder, 'prefix/lib/node_modules'))).toEqual(['zkd']);
+  await expect(readdir(join(home.package, 'node_modules'))).rejects.toThrow('ENOENT');
+  await expectCommandsWork(home, (await ensembles.share()).cluster);
+});
+
+it('ZKD_CLIENT=zookeeper without that package names the release of Node and the commands that install it', async () => {
+  const home = await shareInstallation();
+  const { connect } = (await ensembles.share()).cluster;
+  const { exitCode, stderr } = await home.run(['zkd', 'znode', 'ls', '/'], { ...NPM_CLIENT, ZKD_CONNECT: connect });
+  expect(exitCode).toBe(1);
+  expect(stderr).toContain('Use Node.js 24 to install that package and to run zkd');
+  expect(stderr).toContain('npm install --global --prefix ~/.local --allow-scripts=zookeeper zookeeper');
+});
 
 describe('the compile cache of an installed zkd', () => {
   it('is reused by later starts, survives concurrent starts, and is separate for each release of Node', async () => {
-    const home = await installedOn(20);
+    const home = await shareInstallation();
     await rm(home.compiled, { recursive: true, force: true });
     const version = ['zkd', '--version'];
     for (const result of await Promise.all(Array.from({ length: 6 }, () => home.run(version))))
       expect(result).toMatchObject({ exitCode: 0, stderr: '' });
     const kept = await readdir(home.compiled);
-    expect(kept.filter((name) => name.startsWith('v20'))).toEqual(kept);
+    expect(kept.filter((name) => name.startsWith('v26'))).toEqual(kept);
     expect(kept.length).toBeGreaterThan(0);
     const times = () => Promise.all(kept.map(async (name) => (await stat(join(home.compiled, name))).ctimeMs));
     const before = await times();
     expect(await home.run(version)).toMatchObject({ exitCode: 0, stderr: '' });
     expect(await times(), 'nothing is compiled again').toEqual(before);
 
-    await expectWorking(home.with(26));
-    expect((await readdir(home.compiled)).filter((name) => name.startsWith('v26')).length).toBeGreaterThan(0);
+    expect(await home.with(24).run(version, NPM_CLIENT)).toMatchObject({ exitCode: 0, stderr: '' });
+    expect((await readdir(home.compiled)).filter((name) => name.startsWith('v24')).length).toBeGreaterThan(0);
   });
 
   it('is not reused for another installation whose files have the same length', async () => {
-    const home = await installedOn(20);
+    const home = await shareInstallation();
     const main = join(home.package, 'dist/main.js');
     const text = await readFile(main, 'utf8');
     for (const word of ['one', 'two']) {
@@ -136,9 +133,9 @@ describe('the compile cache of an installed zkd', () => {
   });
 
   it('is rewritten if a block of it is lost', async () => {
-    const home = await installedOn(20);
+    const home = await shareInstallation();
     await expectWorking(home);
-    const entries = (await readdir(home.compiled)).filter((name) => name.startsWith('v20'));
+    const entries = (await readdir(home.compiled)).filter((name) => name.startsWith('v26'));
     const main = join(home.compiled, entries.find((name) => name.endsWith('main.jsc')) ?? '');
     const { mtime } = await stat(main);
     const damaged = (await readFile(main)).fill(0, 200, 600);
@@ -149,11 +146,11 @@ describe('the compile cache of an installed zkd', () => {
   });
 
   it('loses the entries of installations that are gone, and no other files', async () => {
-    const home = await installedOn(20);
+    const home = await shareInstallation();
     await rm(home.compiled, { recursive: true, force: true });
     await mkdir(home.compiled, { recursive: true });
-    const gone = ['v20%2Fgone%2Fzkd%2Fdist%2Fmain.jsc', 'v22-gone-zkd-dist-main.jsc'];
-    const kept = [`v22${encodeURIComponent(join(home.package, 'dist/main.js'))}c`, 'notes.txt'];
+    const gone = ['v26%2Fgone%2Fzkd%2Fdist%2Fmain.jsc', 'v24-gone-zkd-dist-main.jsc'];
+    const kept = [`v24${encodeURIComponent(join(home.package, 'dist/main.js'))}c`, 'notes.txt'];
     await Promise.all([...gone, ...kept].map((name) => writeFile(join(home.compiled, name), '')));
     await expectWorking(home);
     const names = await readdir(home.compiled);
@@ -164,7 +161,7 @@ describe('the compile cache of an installed zkd', () => {
     ['a relative XDG_CACHE_HOME', { XDG_CACHE_HOME: 'cache' }],
     ['an empty HOME', { HOME: '' }],
   ])('is not created in the working folder with %s', async (_, variables) => {
-    const home = await installedOn(20);
+    const home = await shareInstallation();
     const cwd = await mkdtemp(join(folder, 'work-'));
     const env = { HOME: await mkdtemp(join(folder, 'home-')), ...variables };
     await execa(process.execPath, [join(home.package, 'bin/run.js'), '--version'], { cwd, env, extendEnv: false });
@@ -172,7 +169,7 @@ describe('the compile cache of an installed zkd', () => {
   });
 
   it('is not created in the home folder of another user', { tags: ['root'] }, async () => {
-    const home = await installedOn(20);
+    const home = await shareInstallation();
     const env = { HOME: await mkdtemp(join(folder, 'home-')) };
     await chown(env.HOME, 65_534, 65_534);
     await execa(process.execPath, [join(home.package, 'bin/run.js'), '--version'], { env, extendEnv: false });
@@ -180,7 +177,7 @@ describe('the compile cache of an installed zkd', () => {
   });
 
   it('is skipped if it cannot be written', async () => {
-    const home = await installedOn(20);
+    const home = await shareInstallation();
     await rm(join(home.folder, '.cache'), { recursive: true, force: true });
     await writeFile(join(home.folder, '.cache'), 'no folder');
     await expectWorking(home);
@@ -189,13 +186,13 @@ describe('the compile cache of an installed zkd', () => {
 
 // The short form is the next test.
 itInSoak('npx runs zkd from the archive', async () => {
-  await expectVersion(await homeWith(24), ['npx', '--yes', `--package=${packed.archive}`, 'zkd']);
+  await expectVersion(await createHome(), ['npx', '--yes', `--package=${packed.archive}`, 'zkd']);
 });
 
 it.each(codeBlocksOf(readManual('docs/ci.md', 'Install zkd in a job'), 'sh'))(
   'installation %$ of the CI guide survives npm ci, provides a nested zkd, and passes on SIGTERM',
   async (install) => {
-    const home = await homeWith(24);
+    const home = await createHome();
     await cp(packed.archive, join(home.folder, 'workspace/vendor/zkd.tgz'));
     await writeFile(join(home.folder, 'workspace/package.json'), '{}');
     const script = `cd workspace
@@ -221,7 +218,7 @@ it('unbuilt sources explain how to build them, and a global npm install builds t
   expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
   expect(stderr).toBe(`Error: zkd is not built yet\nTry:   npm ci && npm run build, in ${sources}`);
 
-  const home = await homeWith(22);
+  const home = await createHome();
   // The packages for the build are already here. test/soak/installed.test.ts lets npm install them.
   await home.provide(
     'npm',

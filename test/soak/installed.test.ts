@@ -1,4 +1,4 @@
-/** Installs zkd by each method with every release of Node, and rehearses publishing it. */
+/** Installs zkd by each method, and rehearses publishing it. */
 import { mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,6 @@ import {
   expectCommandsWork,
   expectWorking,
   Home,
-  NODE_RELEASES,
   openStrangersRegistry,
   pack,
 } from '../support/machines/installation.js';
@@ -28,35 +27,27 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-it.each(NODE_RELEASES)(
-  'works on Node %s from the archive, with npx, and from a git repository, both locally and globally',
-  async (release) => {
-    const home = await Home.create(release);
-    try {
-      expect(await home.install(archive)).toMatchObject({ exitCode: 0, stderr: '' });
-      await expectCommandsWork(home, (await ensembles.share()).cluster);
-      await expectWorking(home, ['npx', '--yes', `--package=${archive}`, 'zkd']);
-      expect((await home.run(['npm', 'install', '--prefix', 'project', url])).exitCode).toBe(0);
-      await expectWorking(home, ['project/node_modules/.bin/zkd']);
-      for (const flags of [[], ['--install-links']]) {
-        // The npm of Node 20 and 22 cannot replace an installed package with one from a repository.
-        expect((await home.run(['npm', 'uninstall', '--global', 'zkd'])).exitCode).toBe(0);
-        const { exitCode, stderr } = await home.install(url, ...flags);
-        expect(exitCode, stderr).toBe(0);
-        await expectWorking(home);
-      }
-    } finally {
-      await home.remove();
-    }
-  },
-);
+it('works from the archive, with npx, and from a git repository, both locally and globally', async () => {
+  const home = await Home.create();
+  onTestFinished(() => home.remove());
+  expect(await home.install(archive)).toMatchObject({ exitCode: 0, stderr: '' });
+  await expectCommandsWork(home, (await ensembles.share()).cluster);
+  await expectWorking(home, ['npx', '--yes', `--package=${archive}`, 'zkd']);
+  expect((await home.run(['npm', 'install', '--prefix', 'project', url])).exitCode).toBe(0);
+  await expectWorking(home, ['project/node_modules/.bin/zkd']);
+  for (const flags of [[], ['--install-links']]) {
+    const { exitCode, stderr } = await home.install(url, ...flags);
+    expect(exitCode, stderr).toBe(0);
+    await expectWorking(home);
+  }
+});
 
 it('passes "npm publish --dry-run" without a warning about package.json, and restores that file', async () => {
   const sources = await copySources(join(folder, 'published'));
   await symlink(fileURLToPath(new URL('../../node_modules', import.meta.url)), join(sources, 'node_modules'));
   const readManifest = () => readFile(join(sources, 'package.json'), 'utf8');
   const manifest = await readManifest();
-  const home = await Home.create(26);
+  const home = await Home.create();
   onTestFinished(() => home.remove());
   const { env } = await openStrangersRegistry();
 

@@ -26,7 +26,7 @@ export async function listenElsewhere(where: number | string): Promise<Listener>
   ]);
   return {
     pid: child.pid ?? 0,
-    // Since release 24, Node calls itself MainThread on Linux.
+    // Node calls itself MainThread on Linux.
     command: execFileSync('ps', ['-o', 'comm=', '-p', String(child.pid)], { encoding: 'utf8' }).trim(),
     async end(signal = 'SIGTERM') {
       child.kill(signal);

@@ -1,53 +1,61 @@
-/** The releases of Node that can build zkd. test/e2e/setup.test.ts covers the same check in bin/setup. */
-import { cp, mkdtemp, readFile, rm } from 'node:fs/promises';
+/** The release of Node that zkd requires. test/e2e/setup.test.ts covers the same check in bin/setup. */
+import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { BUILD_RANGE, canBuildWith, describeBuildRange } from '../../bin/lib/build-node.js';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { REQUIRED_RELEASE } from '../../bin/lib/build-node.js';
 import { pretend } from '../support/machines/setup-sandbox.js';
 
-interface LockFile {
-  readonly packages: Record<string, { readonly os?: string[]; readonly engines?: { readonly node?: string } }>;
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const REQUIREMENT = `Node.js ${REQUIRED_RELEASE} or later`;
+const OLDER = `${REQUIRED_RELEASE - 1}.9.0`;
+
+/** A clone without packages, whose zkd only prints a word. */
+let clone: string;
+beforeAll(async () => {
+  clone = await mkdtemp(join(tmpdir(), 'zkdtest-clone-'));
+  for (const part of ['bin', 'package.json']) await cp(join(ROOT, part), join(clone, part), { recursive: true });
+  await writeFile(join(clone, 'bin/lib/compiled.cjs'), 'exports.load = () => ({ execute: () => console.log("runs") })');
+  return () => rm(clone, { recursive: true });
+});
+
+function runOn(version: string, program: string, variables = {}) {
+  const env = { ...pretend('process.versions', 'node', version), PATH: clone, ...variables };
+  return execa(process.execPath, [join(clone, program)], { env, reject: false });
 }
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const read = (file: string): Promise<string> => readFile(join(ROOT, file), 'utf8');
-
-describe('the range of Node for the build', () => {
-  // npm leaves out a native package whose range does not match. For other packages, it only warns.
-  it('is that of the native packages in the lock file', async () => {
-    const { packages } = JSON.parse(await read('package-lock.json')) as LockFile;
-    const ranges = Object.values(packages).flatMap(({ os, engines }) => (os && engines?.node) ?? []);
-    const allowsEverySupportedRelease = (range: string): boolean => /(^|\|\| )>= ?(1?\d(\.\d+)*|20)$/.test(range);
-    expect(new Set(ranges.filter((range) => !allowsEverySupportedRelease(range)))).toEqual(new Set([BUILD_RANGE]));
-  });
-
-  it('has a gap between its two oldest lines', () => {
-    const versions = ['18.20.8', '20.18.3', '20.19.0', '21.7.3', '22.2.0', '22.11.0', '22.12.0', '23.0.0', '26.1.0'];
-    expect(versions.filter(canBuildWith)).toEqual(['20.19.0', '22.12.0', '23.0.0', '26.1.0']);
-  });
-
-  it('is summarized in README.md', async () => {
-    const [, older, newer] = /^\^(\d+\.\d+)\.0 \|\| >=(\d+\.\d+)\.0$/.exec(BUILD_RANGE) ?? [];
-    expect(await read('README.md')).toContain(`Node.js ${newer} or later (or ${older})`);
-  });
-
-  it.each(['CONTRIBUTING.md', 'docs/installation.md', 'bin/setup'])('is named in %s', async (file) => {
-    expect((await read(file)).replaceAll('\n', ' ')).toContain(describeBuildRange());
-  });
+it.each(['README.md', 'CONTRIBUTING.md', 'docs/installation.md', 'bin/setup'])('%s names the release', async (file) => {
+  const text = await readFile(join(ROOT, file), 'utf8');
+  expect(text.replaceAll('\n', ' ')).toContain(REQUIREMENT);
 });
 
 it.each(['bin/lib/build.js', 'bin/lib/prepare.js', 'bin/dev.js'])(
-  '%s rejects another release before it needs a package or npm',
+  '%s rejects an older release before it needs a package or npm',
   async (program) => {
-    const clone = await mkdtemp(join(tmpdir(), 'zkdtest-clone-'));
-    onTestFinished(() => rm(clone, { recursive: true, force: true }));
-    await cp(join(ROOT, 'bin'), join(clone, 'bin'), { recursive: true });
-    const env = { ...pretend('process.versions', 'node', '22.11.0'), PATH: clone };
-    const { exitCode, stderr } = await execa(process.execPath, [join(clone, program)], { env, reject: false });
-    expect(stderr).toContain(`needs ${describeBuildRange()}. This is v22.11.0.`);
+    const { exitCode, stderr } = await runOn(OLDER, program);
+    expect(stderr).toContain(`needs ${REQUIREMENT}. This is v${OLDER}.`);
     expect(exitCode).toBe(1);
   },
 );
+
+describe('bin/run.js', () => {
+  it.each([
+    [`${REQUIRED_RELEASE}.0.0`, ''],
+    ['100.0.0', ''],
+    ['24.0.0', 'zookeeper'],
+  ])('runs on Node %s with ZKD_CLIENT=%s', async (version, ZKD_CLIENT) => {
+    expect(await runOn(version, 'bin/run.js', { ZKD_CLIENT })).toMatchObject({ exitCode: 0, stdout: 'runs' });
+  });
+
+  it.each([
+    [OLDER, '', REQUIREMENT],
+    ['24.0.0', 'other', REQUIREMENT],
+    ['23.11.0', 'zookeeper', 'Node.js 24 or later'],
+  ])('rejects Node %s with ZKD_CLIENT=%s', async (version, ZKD_CLIENT, requirement) => {
+    const { exitCode, stdout, stderr } = await runOn(version, 'bin/run.js', { ZKD_CLIENT });
+    expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
+    expect(stderr).toContain(`Error: zkd needs ${requirement}, but this is v${version}\nTry:`);
+  });
+});

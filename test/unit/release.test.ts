@@ -40,7 +40,8 @@ beforeEach(async () => {
   await symlink(resolve('node_modules'), join(folder, 'node_modules'));
   await mkdir(join(folder, 'test-results'));
   await writeFile(join(folder, '.gitignore'), 'node_modules\ntest-results\n');
-  await writeFile(join(folder, 'package.json'), JSON.stringify({ version: '1.2.3', type: 'module' }));
+  const manifest = { version: '1.2.3', type: 'module', engines: { node: '>=26' } };
+  await writeFile(join(folder, 'package.json'), JSON.stringify(manifest));
   await git('init');
   await commit('CHANGELOG.md', '## 1.2.3\n');
   return () => rm(folder, { recursive: true });

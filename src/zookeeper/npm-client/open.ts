@@ -35,9 +35,10 @@ async function loadClient(): Promise<NativeClientClass> {
         cause: error,
         details: { reason: 'unsupported' },
         suggestions: [
+          'Use Node.js 24 to install that package and to run zkd, because it does not compile for Node.js 26',
           'In a clone of zkd, run: npm install --no-save --save-dev zookeeper',
           'Next to a global zkd, run: npm install --global --prefix ~/.local --allow-scripts=zookeeper zookeeper',
-          'Unset ZKD_CLIENT',
+          'Or unset ZKD_CLIENT, and use Node.js 26',
         ],
       },
     );

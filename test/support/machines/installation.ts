@@ -1,4 +1,4 @@
-/** Installs zkd as users do: with npm, from the archive or from the sources, on a chosen release of Node. */
+/** Installs zkd as users do: with npm, from the archive or from the sources, on the Node of the setup's cache. */
 import { once } from 'node:events';
 import { cp, mkdir, mkdtemp, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -8,6 +8,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, onTestFinished } from 'vitest';
+import { REQUIRED_RELEASE } from '../../../bin/lib/build-node.js';
 import { CACHE } from './machine.js';
 import type { Cluster } from '../scenario.js';
 import { zkd } from '../zkd.js';
@@ -15,9 +16,6 @@ import { zkd } from '../zkd.js';
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 /** The top-level folders that a fresh clone does not need. */
 const UNTRACKED = ['.git', 'node_modules', 'dist', '.cache', 'test-results', 'release'];
-
-/** The supported releases of Node. `bin/setup --with-tests` installs them. */
-export const NODE_RELEASES = [20, 22, 24, 26] as const;
 
 export interface Packed {
   /** Path of the archive. */
@@ -115,9 +113,9 @@ export class Home {
     this.#registryEnv = registryEnv;
   }
 
-  static async create(release: number): Promise<Home> {
-    const folder = await mkdtemp(join(tmpdir(), `zkd-home-${release}-`));
-    return new Home(folder, await (registryEnv ??= readRegistryEnv()), release);
+  static async create(): Promise<Home> {
+    const folder = await mkdtemp(join(tmpdir(), 'zkd-home-'));
+    return new Home(folder, await (registryEnv ??= readRegistryEnv()), REQUIRED_RELEASE);
   }
 
   /** Returns the same home folder and installations, with another release of Node. */

@@ -102,7 +102,7 @@ exit 0`,
     // The folder is named sbin, because bin/setup adds root's folders to a PATH that has no sbin.
     const folder = join(this.folder, 'sbin');
     if (this.#commands.size === 0) {
-      // The system's folders may have another release, for which the cache has no compiled client.
+      // The system's folders may have an older release.
       this.#commands.set('node', process.execPath);
       for (const source of ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']) {
         for (const name of await readdir(source))

@@ -49,7 +49,7 @@ export class UserMachine {
     const folder = await mkdtemp('/var/tmp/zkd-user-machine.');
     const namespaces = ['--pid', '--mount', '--fork', '--kill-child', '--mount-proc'];
     const boot = ['bash', join(here, 'namespaces/connect.sh'), 'bash', join(here, 'user/boot.sh'), root];
-    const env = { MACHINE: folder, NODE_FOLDER: join(CACHE, 'node/24'), PATH: withSbin() };
+    const env = { MACHINE: folder, NODE_FOLDER: join(CACHE, 'node/26'), PATH: withSbin() };
     const ended = execa('unshare', [...namespaces, ...boot], { env, stdin: 'pipe', reject: false });
     const isUp = await Promise.race([once(ended.stdout, 'data').then(() => true), ended.then(() => false)]);
     if (isUp) return new UserMachine(folder, await childOf(ended.pid), ended);

@@ -12,7 +12,7 @@ repository=$(cd "$here/../../../.." && pwd)
 
 cache=$(realpath --canonicalize-missing "$cache")
 export MACHINE=$cache/second-machine
-export NODE_FOLDER=$cache/node/24
+export NODE_FOLDER=$cache/node/26
 checkout=$MACHINE/zkd
 
 # runc needs the C library of its own release, and a locale has to be compiled for that library.
