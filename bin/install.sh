@@ -124,8 +124,8 @@ unpack() {
   [ "$(checksum_of "$work/$archive")" = "$checksum" ] ||
     fail "$archive is damaged: its checksum differs from that in SHA256SUMS. Nothing was changed"
   tar -x -z -o -f "$work/$archive" -C "$work" || fail "cannot unpack $archive. Nothing was changed"
-  is_working "$work/$name" ||
-    fail 'zkd does not run here. It needs Linux with glibc 2.28 and libstdc++, or macOS 13.5. Nothing was changed'
+  requirements='Linux with glibc 2.28, libstdc++ and libatomic, or macOS 13.5'
+  is_working "$work/$name" || fail "zkd does not run here. It needs $requirements. Nothing was changed"
   # Another installer may have been faster.
   [ -d "$1" ] || mv "$work/$name" "$1"
 }

@@ -21,6 +21,7 @@ import { zkd } from '../support/zkd.js';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const ensembles = useEnsembles();
 const USER = 4711;
+const NODE_LICENCE = 'The licence of Node.js';
 const PLATFORM = `${process.platform}-${process.arch}`;
 
 let folder: string;
@@ -57,12 +58,27 @@ async function makeRelease(script: string): Promise<string> {
   return other;
 }
 
+/** Lays out this machine's Node like an official release, because not every installation keeps the licence. */
+async function unpackNode(): Promise<string> {
+  const node = join(folder, 'node/bin/node');
+  await cp(portableNode(), node);
+  await writeFile(join(folder, 'node/LICENSE'), NODE_LICENCE);
+  return node;
+}
+
+/** Returns the options of `docker run` that add the one library which Node needs and the image does not have. */
+async function mountLibatomic(): Promise<string[]> {
+  const { stdout } = await execa('ldd', [portableNode()]);
+  const paths = stdout.match(/\/\S+\/libatomic\.so\.1/g) ?? [];
+  return paths.map((path) => `--volume=${path}:/usr/lib/libatomic.so.1:ro`);
+}
+
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-archive-'));
   ensembles.defer(() => rm(folder, { recursive: true }));
   await chmod(folder, 0o755);
   release = join(folder, 'release');
-  await execa('npm', ['run', 'archive', '--', '--node', portableNode(), '--out', release], { cwd: root });
+  await execa('npm', ['run', 'archive', '--', '--node', await unpackNode(), '--out', release], { cwd: root });
   home = await makeFolder('home');
   program = join(home, '.local/bin/zkd');
   const { exitCode, stdout, stderr } = await install(`file://${release}`);
@@ -79,7 +95,17 @@ it('the archive has an unchanged Node with its licence', async () => {
       .update(await readFile(path))
       .digest('hex');
   expect(await digestOf(join(libexec, 'node'))).toBe(await digestOf(portableNode()));
-  expect(await readFile(join(libexec, 'node.LICENSE'), 'utf8')).toContain('Node.js is licensed for use as follows');
+  expect(await readFile(join(libexec, 'node.LICENSE'), 'utf8')).toBe(NODE_LICENCE);
+});
+
+it('no archive is built with an older Node', async () => {
+  const node = join(folder, 'old-node');
+  const description = JSON.stringify({ path: node, platform: PLATFORM, release: 24, isSingleFile: true });
+  await writeFile(node, `#!/bin/sh\necho '${description}'\n`, { mode: 0o755 });
+  const args = ['run', 'archive', '--', '--node', node, '--out', join(folder, 'old')];
+  const { exitCode, stderr } = await execa('npm', args, { cwd: root, reject: false });
+  expect(exitCode).toBe(2);
+  expect(stderr).toContain('is Node.js 24, but zkd needs 26 or later');
 });
 
 it('the launcher of an unpacked archive works through a relative link to a link', async () => {
@@ -195,6 +221,7 @@ describe('in a read-only container without Node, an ordinary user', () => {
         `--group-add=${(await stat(ENGINE_SOCKET)).gid}`,
       ],
       ...[`${tmpdir()}:${tmpdir()}:ro`, `${ENGINE_SOCKET}:${DEFAULT_SOCKET}`].map((mount) => `--volume=${mount}`),
+      ...(await mountLibatomic()),
       ...[...variables, 'ZKD_SIZE=1', 'ZKD_CLIENT_PORT=auto'].map((variable) => `--env=${variable}`),
     ];
     await docker('run', '--detach', '--name', container, ...options, '--entrypoint=sleep', IMAGE, 'infinity');

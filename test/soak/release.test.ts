@@ -37,7 +37,7 @@ const listTarball = async (name: string): Promise<string> => (await run('tar', '
 async function writeDownloads(): Promise<void> {
   await mkdir(downloads);
   for (const platform of PLATFORMS) {
-    const name = `node-v24.0.0-${platform}`;
+    const name = `node-v26.0.0-${platform}`;
     await mkdir(join(downloads, name, 'bin'), { recursive: true });
     await writeFile(join(downloads, name, 'LICENSE'), 'The licence');
     const node = join(downloads, name, 'bin/node');
@@ -50,7 +50,7 @@ async function writeDownloads(): Promise<void> {
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-release-'));
-  downloads = join(folder, 'latest-v24.x');
+  downloads = join(folder, 'latest-v26.x');
   await writeDownloads();
   sources = fileURLToPath((await commitSources(folder)).replace('git+', ''));
   await symlink(fileURLToPath(new URL('../../node_modules', import.meta.url)), join(sources, 'node_modules'));
@@ -66,7 +66,7 @@ it('changes nothing without a section in the changelog, with uncommitted changes
   await git('commit', '--all', '--message', 'Write the changelog');
   expect((await release('v9.8.7', '--check')).stderr).toContain('not 9.8.7');
 
-  const node = join(downloads, 'node-v24.0.0-darwin-x64.tar.gz');
+  const node = join(downloads, 'node-v26.0.0-darwin-x64.tar.gz');
   const intact = await readFile(node);
   await appendFile(node, 'damage');
   expect(await release('9.8.7')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('checksum') as string });
@@ -90,7 +90,7 @@ it('commits and tags the version, and builds files that install', async () => {
 
   expect((await run('sh', 'release/install.sh', '--prefix', join(folder, 'prefix'))).exitCode).toBe(0);
   expect((await run(join(folder, 'prefix/bin/zkd'), '--version')).stdout).toMatch(/^zkd\/9\.8\.7 /);
-  const home = await Home.create(20);
+  const home = await Home.create();
   onTestFinished(() => home.remove());
   expect(await home.install(join(sources, 'release/zkd-9.8.7.tgz'))).toMatchObject({ exitCode: 0, stderr: '' });
   expect((await home.run(['zkd', 'cluster', '--help'])).stdout).toContain('cluster up');

@@ -1,5 +1,6 @@
 // npm run archive: builds the files of a release for one platform, from a Node.js on this machine.
 import { join, resolve } from 'node:path';
+import { REQUIRED_RELEASE } from '../build-node.js';
 import { REPOSITORY } from '../setup/machine.js';
 import { BAD_ARGUMENTS, SetupError } from '../setup/output.js';
 import { runCommand } from './command.js';
@@ -21,7 +22,9 @@ Builds an archive of zkd that needs no Node.js, with its installer.
 function inspectNode(program) {
   const node = describeNode(program);
   if (!node) throw new SetupError(BAD_ARGUMENTS, `${program} is not a Node.js that runs here`);
-  const { path, platform, isSingleFile } = node;
+  const { path, platform, release, isSingleFile } = node;
+  if (release < REQUIRED_RELEASE)
+    throw new SetupError(BAD_ARGUMENTS, `${path} is Node.js ${release}, but zkd needs ${REQUIRED_RELEASE} or later`);
   if (!isSingleFile)
     throw new SetupError(BAD_ARGUMENTS, `${path} needs libraries of this machine; pass an official Node.js to --node`);
   return [platform, path];

@@ -1,14 +1,16 @@
 // Finds a Node.js that also runs in a container or on another machine. The builds of Homebrew, conda-forge and Linux
 // distributions do not, because they load libraries of this machine.
 import { delimiter, join } from 'node:path';
+import { REQUIRED_RELEASE } from '../build-node.js';
 import { outputOf } from '../setup/machine.js';
 
-const OLDEST_RELEASE = 20;
 const DESCRIBE_NODE = `JSON.stringify({
   path: process.execPath,
   platform: process.platform + '-' + process.arch,
   release: Number.parseInt(process.versions.node, 10),
-  isSingleFile: !Object.entries(process.config.variables).some(([key, value]) => /^node_shared/.test(key) && value),
+  isSingleFile: !Object.entries(process.config.variables).some(
+    ([key, value]) => key.startsWith('node_shared') && value === true,
+  ),
 })`;
 
 /**
@@ -29,7 +31,7 @@ export function findPortableNode() {
   const inPath = (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, 'node'));
   for (const program of [process.execPath, ...inPath]) {
     const node = describeNode(program);
-    if (node?.isSingleFile && node.release >= OLDEST_RELEASE) return node.path;
+    if (node?.isSingleFile && node.release >= REQUIRED_RELEASE) return node.path;
   }
   return undefined;
 }

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { REQUIRED_RELEASE } from '../build-node.js';
 import { REPOSITORY } from '../setup/machine.js';
 import { installOfficialRelease } from '../setup/node-releases.js';
 import { BAD_ARGUMENTS, FAILED, report, SetupError } from '../setup/output.js';
@@ -22,10 +23,9 @@ It warns first if "npm run test:gate" has not passed on the current code.
   --repository  the project's address on GitHub, from which the installer
                 downloads (default: the installer uses its own folder)
 
-The archives get the newest Node.js 24 from nodejs.org, or from the mirror in
+The archives get the newest Node.js ${REQUIRED_RELEASE} from nodejs.org, or from the mirror in
 ZKD_NODE_ARCHIVES. Each download is verified against SHASUMS256.txt.`;
 
-const NODE_RELEASE = 24;
 const PLATFORMS = ['linux-x64', 'linux-arm64', 'darwin-x64', 'darwin-arm64'];
 const OUT = join(REPOSITORY, 'release');
 /** The files that contain the version. */
@@ -68,12 +68,12 @@ function isTagged(tag) {
 
 /** Returns the official program of Node.js for each platform. */
 async function downloadNodes() {
-  report('node', `downloading release ${NODE_RELEASE} for ${PLATFORMS.join(', ')}`);
+  report('node', `downloading release ${REQUIRED_RELEASE} for ${PLATFORMS.join(', ')}`);
   const nodes = new Map();
   for (const system of PLATFORMS) {
     const runner = new Runner();
     const folder = join(runner.workFolder, 'node');
-    await installOfficialRelease(runner, { release: NODE_RELEASE, system, folder }).catch((error) => {
+    await installOfficialRelease(runner, { release: REQUIRED_RELEASE, system, folder }).catch((error) => {
       throw new SetupError(FAILED, `cannot download Node.js: ${error.message}\n${runner.readLog()}`.trimEnd());
     });
     nodes.set(system, join(folder, 'bin/node'));
