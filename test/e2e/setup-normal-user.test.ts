@@ -232,7 +232,9 @@ describe("with sudo in a user's clone", () => {
     await writeFile(join(sandbox.repo, 'bin/lib/setup/main.js'), '');
     await execa('chown', ['--recursive', '--no-dereference', UID, sandbox.repo]);
     await mkdir(join(sandbox.repo, 'node_modules/.bin'), { recursive: true });
-    await writeFile(join(sandbox.repo, 'node_modules/.bin/vitest'), '#!/bin/sh\nmkdir test-results', { mode: 0o755 });
+    await writeFile(join(sandbox.repo, 'node_modules/.bin/vitest'), '#!/bin/sh\nmkdir -p test-results', {
+      mode: 0o755,
+    });
 
     await execa('node', [join(sandbox.repo, 'test/run.js'), '--all', '--shard=1/4'], { env: WITH_SUDO });
     expect(await listFilesOfRoot()).toBe('');

@@ -57,7 +57,8 @@ describe('bin/setup', { tags: ['root'] }, () => {
         'python',
         'kubernetes',
         'solr',
-        ...[20, 22, 24, 26].map((major) => `node/${major}`),
+        'node/24',
+        'node/26',
       ])
         if (!missing.includes(part)) await symlink(join(sandbox.cache, part), join(cache, part));
       return cache;
@@ -402,11 +403,11 @@ describe('bin/setup', { tags: ['root'] }, () => {
     });
   });
 
-  it.each(['18.20.0', '22.11.0'])('rejects Node %s before it does anything', async (version) => {
+  it.each(['20.20.0', '25.9.0'])('rejects Node %s before it does anything', async (version) => {
     for (const name of INSTALLERS) await sandbox.shim(name, 'exit 1');
     const { exitCode, stdout, stderr } = await sandbox.setup(['--yes'], pretend('process.versions', 'node', version));
     expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
-    expect(stderr).toContain(`22.12 or later. This is v${version}.`);
+    expect(stderr).toContain(`26 or later. This is v${version}.`);
     expect(await sandbox.calls()).toEqual([]);
   });
 
@@ -496,7 +497,8 @@ it(
     expect(exitCode, stderr).toBe(0);
     expect(stdout).toMatch(/^packages +missing.* zsh/m);
     expect(stdout, 'a download that only root can use').not.toMatch(/^kubernetes /m);
-    expect(await readdir(join(sandbox.folder, '.cache/zkd-setup'))).toContain('npm-client');
+    expect(stdout).toMatch(/^client +left out: curl is not installed$/m);
+    expect(await readdir(join(sandbox.folder, '.cache/zkd-setup'))).toContain('compose');
   },
 );
 

@@ -1,6 +1,6 @@
-// The releases of Node that the tests install zkd with: from conda-forge if micromamba is there, else from nodejs.org.
+// Puts releases of Node into the cache: from conda-forge if micromamba is there, else from nodejs.org.
 import { rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { installFromArchive, installFromConda } from './downloads.js';
 import { CACHE, hasProgram, outputOf } from './machine.js';
 import { report } from './output.js';
@@ -8,28 +8,44 @@ import { readStamp, writeStamp } from './stamp.js';
 
 /** @typedef {import('./steps.js').Runner} Runner */
 
-const RELEASES = [20, 22, 24, 26];
 const ARCHIVES = process.env.ZKD_NODE_ARCHIVES || 'https://nodejs.org/dist';
-const MAMBA_ROOT = join(CACHE, 'node/.micromamba');
 
-/** @param {Runner} runner */
-export async function provideNodeReleases(runner) {
+/** @param {number} release */
+export const nodeFolderOf = (release) => join(CACHE, 'node', String(release));
+
+/**
+ * Returns a PATH in which a release of the cache comes first.
+ * @param {number} release
+ */
+export const pathWithNode = (release) => [join(nodeFolderOf(release), 'bin'), process.env.PATH].join(delimiter);
+
+/** @param {number} release */
+export function hasNodeRelease(release) {
+  const folder = nodeFolderOf(release);
+  return readStamp(folder) !== '' && outputOf(join(folder, 'bin/node'), ['--version'])?.startsWith(`v${release}.`);
+}
+
+/**
+ * @param {Runner} runner
+ * @param {number} release
+ */
+export async function provideNodeRelease(runner, release) {
+  const folder = nodeFolderOf(release);
+  if (hasNodeRelease(release)) {
+    report('node', `release ${release} is in ${folder}`);
+    return;
+  }
   const usesConda = hasProgram('micromamba');
   const source = usesConda ? 'conda-forge' : ARCHIVES;
-  for (const release of RELEASES) {
-    const folder = join(CACHE, 'node', String(release));
-    // An earlier set-up took Node from another source, and left an empty stamp.
-    if (readStamp(folder) !== '' && outputOf(join(folder, 'bin/node'), ['--version'])?.startsWith(`v${release}.`)) {
-      report('node', `release ${release} is in ${folder}`);
-      continue;
-    }
-    report('node', `unpacking release ${release} from ${source} into ${folder}`);
-    rmSync(folder, { recursive: true, force: true });
-    if (usesConda) await installFromConda(runner, { specs: [`nodejs=${release}`], folder, mambaRoot: MAMBA_ROOT });
-    else await installOfficialRelease(runner, { release, system: `${process.platform}-${process.arch}`, folder });
-    writeStamp(folder, source);
-  }
-  rmSync(MAMBA_ROOT, { recursive: true, force: true });
+  const mambaRoot = `${folder}.micromamba`;
+  report('node', `unpacking release ${release} from ${source} into ${folder}`);
+  rmSync(folder, { recursive: true, force: true });
+  if (usesConda) await installFromConda(runner, { specs: [`nodejs=${release}`], folder, mambaRoot });
+  else await installOfficialRelease(runner, { release, system: `${process.platform}-${process.arch}`, folder });
+  rmSync(mambaRoot, { recursive: true, force: true });
+  // The loader's message in the log names a missing library.
+  await runner.run(join(folder, 'bin/node'), ['--version']);
+  writeStamp(folder, source);
 }
 
 /**

@@ -35,8 +35,8 @@ node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
                 python3 and the kazoo client, the npm package zookeeper, the
                 docker CLI, docker compose, podman, sshd and a Kerberos KDC
                 (none is started), zsh, ShellCheck, actionlint, Ruff, mypy, the
-                programs of a Kubernetes node, Solr, Kafka, the supported
-                releases of Node, and Chromium (only on Debian)
+                programs of a Kubernetes node, Solr, Kafka, Node 24 and 26,
+                and Chromium (only on Debian)
   --with-soak   like --with-tests, plus Go, Traefik and journald for the soak run
   --engine-only
                 stop once the engine answers, which is the part that needs root

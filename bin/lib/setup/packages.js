@@ -68,15 +68,28 @@ export async function installPackages(engine, { withShortTests, withTests, withS
   if (withShortTests) packages.push(...missingShortTestPackages());
   if (withTests) packages.push(...missingTestPackages());
   if (withSoak && process.platform === 'linux' && !hasProgram('journalctl')) packages.push('systemd');
-  const names = packages.join(' ');
   if (packages.length === 0) {
     report('packages', 'none missing');
     return;
   }
   if (isPartial) {
-    report('packages', `missing for some tests: ${names} (Debian's names)`);
+    report('packages', `missing for some tests: ${packages.join(' ')} (Debian's names)`);
     return;
   }
+  await install(packages);
+}
+
+/** Installs what it takes to download and start an official build of Node. */
+export async function installPackagesForNode() {
+  if (hasProgram('micromamba') || !isDebian()) return;
+  const packages = selectMissing({ curl: 'curl' });
+  packages.push(...['ca-certificates', 'libatomic1'].filter((name) => !isInstalled(name)));
+  if (packages.length > 0) await install(packages);
+}
+
+/** @param {string[]} packages */
+async function install(packages) {
+  const names = packages.join(' ');
   if (!isDebian()) {
     throw new SetupError(
       UNAVAILABLE,

@@ -1,5 +1,6 @@
 // Installs what zkd needs on this machine: dependencies, the build, a container engine and images. It can be repeated
 // at any time, and calls no package manager if nothing is missing. Only the steps for Debian need more than Node.
+import { REQUIRED_RELEASE } from '../build-node.js';
 import { checkNoFoldersOfRoot, restoreOwnerOnExit } from './clone-owner.js';
 import { installDependencies, listOutdatedFolders } from './dependencies.js';
 import { startEngine } from './dockerd.js';
@@ -9,10 +10,10 @@ import { provideImages, pullTestImage } from './images.js';
 import { provideKubernetes } from './kubernetes.js';
 import { acquireLock } from './lock.js';
 import { addSystemFoldersToPath, CACHE } from './machine.js';
-import { provideNodeReleases } from './node-releases.js';
+import { provideNodeRelease } from './node-releases.js';
 import { compileNpmClient, linkNpmClient } from './npm-client.js';
 import { parseOptions, USAGE } from './options.js';
-import { printError, report, SetupError, UNAVAILABLE } from './output.js';
+import { printError, report } from './output.js';
 import { installPackages } from './packages.js';
 import { providePythonCheckers } from './python-checkers.js';
 import { provideActionlint, provideTraefik } from './released-programs.js';
@@ -27,6 +28,7 @@ import {
   provideKerberos,
   providePodman,
 } from './test-tools.js';
+import { rejectNativeWindows } from './windows.js';
 
 /** @typedef {import('./options.js').Options} Options */
 /** @typedef {import('./steps.js').Step} Step */
@@ -113,19 +115,11 @@ function stepsForRemainingTests({ isPartial: isOptional, forbidsSkipping }) {
     { name: 'kerberos', isOptional, run: provideKerberos },
     { name: 'podman', isOptional, run: providePodman },
     { name: 'compose', isOptional, run: provideCompose },
-    { name: 'node', isOptional, run: provideNodeReleases },
+    { name: 'node', isOptional, run: (runner) => provideNodeRelease(runner, REQUIRED_RELEASE) },
     // The downloads are large, so a partial run leaves them out.
     ...(isOptional ? [] : [kubernetes, solr]),
     // These only check examples, so not even root on Debian has to be able to download them.
     { name: 'actionlint', isOptional: !forbidsSkipping, run: provideActionlint },
     { name: 'python', isOptional: !forbidsSkipping, run: providePythonCheckers },
   ];
-}
-
-function rejectNativeWindows() {
-  if (process.platform !== 'win32') return;
-  throw new SetupError(UNAVAILABLE, 'the set-up and the tests do not run on native Windows; use WSL2', [
-    'wsl --install    # then clone zkd inside WSL2, and run this command there',
-    'npm ci    # only builds zkd, which then runs as: node bin/run.js',
-  ]);
 }
