@@ -5,18 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { waitUntil } from '../../../src/runtime/async/retry-until.js';
-import {
-  NULL_DATA,
-  OPEN_ACL,
-  openSession,
-  parseAcl,
-  parseConnectString,
-  type TransactionStep,
-  type ZooKeeperSession,
-} from '../../../src/zookeeper/index.js';
+import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { nextSequenceOf } from '../../../src/zookeeper/sequence-numbers.js';
 import { openKazoo, type KazooClient } from '../../support/clients/external-clients.js';
 import { succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
+import { createUsedParent, expectImportBelowReadOnlyParent } from '../../support/scenarios/used-parents.js';
 import { startZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -39,17 +32,6 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 });
 
-/** Creates an empty parent that has already assigned this many thousand sequence numbers. */
-async function createUsedParent(path: string, thousands: number): Promise<void> {
-  await session.create(path, EMPTY);
-  const pair: TransactionStep[] = [
-    { kind: 'create', path: `${path}/x`, data: EMPTY, acl: OPEN_ACL },
-    { kind: 'delete', path: `${path}/x` },
-  ];
-  const steps = Array.from({ length: 1000 }, () => pair).flat();
-  for (let round = 0; round < thousands; round += 1) await session.transact(steps);
-}
-
 async function takeNumber(parent: string): Promise<number> {
   const node = { path: `${parent}/n-`, data: EMPTY, acl: ['world:anyone:cdrwa'] };
   const [path = ''] = await kazoo.create([{ ...node, mode: 'persistent-sequential' }]);
@@ -59,7 +41,7 @@ async function takeNumber(parent: string): Promise<number> {
 const aclOf = async (path: string): Promise<unknown> => (await kazoo.read([path]))[0]?.acl;
 
 it('a copy continues the numbers of an empty parent, and an existing one needs --keep-counters', async () => {
-  await createUsedParent('/blocks', 2);
+  await createUsedParent(session, '/blocks', 2);
   await succeed(['znode', 'cp', '/blocks', '/blocks-copy'], { env });
   expect(await takeNumber('/blocks-copy')).toBe(2000);
   await session.create('/existing', EMPTY);
@@ -72,13 +54,13 @@ it('a copy continues the numbers of an empty parent, and an existing one needs -
 });
 
 it('a move keeps a counter within its one transaction', async () => {
-  await createUsedParent('/ids', 5);
+  await createUsedParent(session, '/ids', 5);
   expect(await succeed(['znode', 'mv', '/ids', '/moved-ids'], { env })).toMatchObject({ atomic: true });
   expect(await takeNumber('/moved-ids')).toBe(5000);
 });
 
 it('a restore that was killed while it raised a counter is finished by the same command', async () => {
-  await createUsedParent('/queue', 20);
+  await createUsedParent(session, '/queue', 20);
   await takeNumber('/queue');
   await session.sync('/');
   const { czxid } = await session.createWithStat('/before-the-mistake', EMPTY);
@@ -100,32 +82,5 @@ it('a restore that was killed while it raised a counter is finished by the same 
   expect(stdout).not.toContain('zkd-counter');
 });
 
-async function expectImportBelowReadOnlyParent(root: string, more: Record<string, string>): Promise<void> {
-  const options = { env: { ...env, ...more } };
-  const readOnly = parseAcl('world:anyone:r');
-  await createUsedParent(root, 1);
-  await session.create(`${root}/null`, NULL_DATA);
-  await session.create(`${root}/empty`, EMPTY);
-  await session.create(`${root}/locked`, NULL_DATA);
-  await session.create(`${root}/locked/child`, Buffer.from('x'), { acl: readOnly });
-  for (const path of [root, `${root}/locked`]) await session.setAcl(path, readOnly);
-  const file = join(folder, 'tree.jsonl');
-  const copy = `${root}-copy`;
-  for (const args of [
-    ['export', root, file],
-    ['import', file, copy],
-    ['diff', root, copy],
-  ])
-    expect(await startZkd(['znode', ...args], options)).toMatchObject({ exitCode: 0 });
-  const nodes = await kazoo.read([copy, `${copy}/locked`, `${copy}/null`, `${copy}/empty`]);
-  expect(nodes.map(({ acl }) => acl.join()).slice(0, 2)).toEqual(['world:anyone:r', 'world:anyone:r']);
-  expect(await kazoo.findNullData(nodes.map(({ path }) => path))).toEqual([`${copy}/locked`, `${copy}/null`]);
-  expect(nextSequenceOf((await session.get(copy)).stat)).toBe(1003);
-}
-
 it('an import without credentials writes below read-only parents, and keeps null data', () =>
-  expectImportBelowReadOnlyParent('/anonymous', {}));
-
-it('an import below read-only parents also works with the client of the npm package', { tags: ['npm-client'] }, () =>
-  expectImportBelowReadOnlyParent('/npm', { ZKD_CLIENT: 'zookeeper' }),
-);
+  expectImportBelowReadOnlyParent(cluster.connect, {}));

@@ -1,6 +1,4 @@
 /** test/soak/session.test.ts runs the same contract with the older release. */
 import { describeRealSessions } from '../../support/clients/real-sessions.js';
 
-const clients = ['the client in ZooKeeper’s protocol', 'the client of the npm package'] as const;
-
-describeRealSessions({ release: '3.9', size: 3, clients });
+describeRealSessions({ release: '3.9', size: 3, client: 'the client in ZooKeeper’s protocol' });

@@ -20,15 +20,13 @@ import { openServerProxy, type ServerProxy } from '../../integration/zookeeper/p
 interface Client {
   readonly open: OpenSession;
   readonly watchesTrees: boolean;
-  readonly tags: string[];
 }
 
 const CLIENTS = {
-  'the client in ZooKeeper’s protocol': { open: openSession, watchesTrees: true, tags: [] },
+  'the client in ZooKeeper’s protocol': { open: openSession, watchesTrees: true },
   'the client of the npm package': {
     open: (options) => openSessionWith(npmClient, options),
     watchesTrees: false,
-    tags: ['npm-client'],
   },
 } satisfies Record<string, Client>;
 
@@ -41,7 +39,8 @@ export interface RealSessions {
   readonly size: 1 | 3;
   /** The id of a single server of release 3.9, which is then started without zkd. */
   readonly myId?: number;
-  readonly clients: readonly (keyof typeof CLIENTS)[];
+  /** A file with the client of the npm package belongs to the group `npm-client`. */
+  readonly client: keyof typeof CLIENTS;
 }
 
 async function startEnsemble(ensembles: Ensembles, release: RealSessions['release'], size: number): Promise<string> {
@@ -65,8 +64,8 @@ async function startServer(ensembles: Ensembles, myId: number): Promise<string> 
   return server.connect;
 }
 
-/** Runs the session contract for these clients against a dedicated ensemble. */
-export function describeRealSessions({ release, size, myId, clients }: RealSessions): void {
+/** Runs the session contract for a client against a dedicated ensemble. */
+export function describeRealSessions({ release, size, myId, client }: RealSessions): void {
   describe(`${size} of ZooKeeper ${release}`, () => {
     const ensembles = useEnsembles();
     let servers: readonly ServerAddress[];
@@ -77,60 +76,59 @@ export function describeRealSessions({ release, size, myId, clients }: RealSessi
     });
     afterAll(() => ensembles.removeAll());
 
-    for (const name of clients)
-      describe(name, { tags: CLIENTS[name].tags }, () => {
-        const { open, watchesTrees }: Client = CLIENTS[name];
-        describeSession(name, async () => {
-          const proxies = new Map<ZooKeeperSession, ServerProxy>();
-          const proxyOf = (session: ZooKeeperSession): ServerProxy => {
-            const proxy = proxies.get(session);
-            if (!proxy) throw new Error('a session of somebody else');
-            return proxy;
-          };
-          const until = async (session: ZooKeeperSession, state: SessionState): Promise<void> => {
-            const reached = await retryUntil(async () => session.state === state || undefined, {
-              timeoutMs: 20_000,
-              intervalMs: 20,
-            });
-            if (!reached) throw new Error(`the session is ${session.state}, not ${state}`);
-          };
-          return {
-            watchesTrees,
-            async open({ isBreakable, ...options } = {}) {
-              if (!isBreakable) return await open({ servers, ...TIMEOUTS, ...options });
-              const proxy = await openServerProxy(servers);
-              const session = await open({ servers: [proxy.address], ...TIMEOUTS, ...options });
-              proxies.set(session, proxy);
-              return session;
-            },
-            async disconnect(session) {
-              proxyOf(session).become('cut');
-              await until(session, 'disconnected');
-            },
-            async reconnect(session) {
-              proxyOf(session).become('open');
-              await until(session, 'connected');
-            },
-            async expire(session) {
-              const witness = await openSession({ servers });
-              const path = await witness.create('/expiry-', Buffer.alloc(0), { mode: 'persistent-sequential' });
-              await session.create(`${path}/e`, Buffer.alloc(0), { mode: 'ephemeral' });
-              proxyOf(session).become('cut');
-              const isGone = async (): Promise<true | undefined> => {
-                await witness.sync(path);
-                return (await witness.exists(`${path}/e`)) === null ? true : undefined;
-              };
-              if (!(await retryUntil(isGone, { timeoutMs: 20_000, intervalMs: 50 })))
-                throw new Error('the session does not expire');
-              await witness.close();
-              proxyOf(session).become('open');
-              await until(session, 'expired');
-            },
-            async close() {
-              for (const proxy of proxies.values()) await proxy.close();
-            },
-          };
-        });
+    describe(client, () => {
+      const { open, watchesTrees }: Client = CLIENTS[client];
+      describeSession(client, async () => {
+        const proxies = new Map<ZooKeeperSession, ServerProxy>();
+        const proxyOf = (session: ZooKeeperSession): ServerProxy => {
+          const proxy = proxies.get(session);
+          if (!proxy) throw new Error('a session of somebody else');
+          return proxy;
+        };
+        const until = async (session: ZooKeeperSession, state: SessionState): Promise<void> => {
+          const reached = await retryUntil(async () => session.state === state || undefined, {
+            timeoutMs: 20_000,
+            intervalMs: 20,
+          });
+          if (!reached) throw new Error(`the session is ${session.state}, not ${state}`);
+        };
+        return {
+          watchesTrees,
+          async open({ isBreakable, ...options } = {}) {
+            if (!isBreakable) return await open({ servers, ...TIMEOUTS, ...options });
+            const proxy = await openServerProxy(servers);
+            const session = await open({ servers: [proxy.address], ...TIMEOUTS, ...options });
+            proxies.set(session, proxy);
+            return session;
+          },
+          async disconnect(session) {
+            proxyOf(session).become('cut');
+            await until(session, 'disconnected');
+          },
+          async reconnect(session) {
+            proxyOf(session).become('open');
+            await until(session, 'connected');
+          },
+          async expire(session) {
+            const witness = await openSession({ servers });
+            const path = await witness.create('/expiry-', Buffer.alloc(0), { mode: 'persistent-sequential' });
+            await session.create(`${path}/e`, Buffer.alloc(0), { mode: 'ephemeral' });
+            proxyOf(session).become('cut');
+            const isGone = async (): Promise<true | undefined> => {
+              await witness.sync(path);
+              return (await witness.exists(`${path}/e`)) === null ? true : undefined;
+            };
+            if (!(await retryUntil(isGone, { timeoutMs: 20_000, intervalMs: 50 })))
+              throw new Error('the session does not expire');
+            await witness.close();
+            proxyOf(session).become('open');
+            await until(session, 'expired');
+          },
+          async close() {
+            for (const proxy of proxies.values()) await proxy.close();
+          },
+        };
       });
+    });
   });
 }

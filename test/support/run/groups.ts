@@ -53,15 +53,16 @@ const GROUPS = {
     `${isInstalled('podman')} && test "$(id -u)" = 0 && command -v runc`,
   ],
   compose: ['compose files of the manual, .env files', 'docker compose', '"$COMPOSE" version'],
-  'npm-client': ['ZKD_CLIENT=zookeeper', 'the npm package zookeeper, which is compiled', isInstalled('npm-client')],
-  'node-releases': [
-    'the installed package',
-    'Node 20 to 26 from bin/setup',
-    isInstalled('node/20', 'node/22', 'node/24', 'node/26'),
+  // test/run.js starts a vitest of its own for this group, so only whole files can belong to it.
+  'npm-client': [
+    'ZKD_CLIENT=zookeeper',
+    'Node 24 from bin/setup, and the npm package zookeeper, which is compiled',
+    isInstalled('node/24', 'npm-client'),
   ],
+  'node-releases': ['the installed package', 'Node 24 and 26 from bin/setup', isInstalled('node/24', 'node/26')],
   'portable-node': [
     'the archive, the image, zkd in a container, simulated systems',
-    'an official build of Node in PATH, which is a single file',
+    'an official build of Node 26 in PATH, which is a single file',
     'test -n "$PORTABLE_NODE"',
   ],
   sshd: ['engines behind ssh', 'ssh and sshd', 'command -v ssh && test -x /usr/sbin/sshd'],
