@@ -58,7 +58,7 @@ const transformSettings = TRANSFORM_FILES.map((file) => readFileSync(`${root}${f
 const getTransformSettings = (): string => transformSettings;
 const moduleCacheKey: Plugin = {
   name: 'module-cache-key',
-  configureVitest: (context) => context.experimental_defineCacheKeyGenerator(getTransformSettings),
+  configureVitest: (context) => context.defineCacheKeyGenerator(getTransformSettings),
 };
 const plugins = [programsAsText, moduleCacheKey];
 
