@@ -3,7 +3,8 @@
  *
  * If you add a function that takes shell code, list it in `RUNNERS`.
  */
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
+import { parseSource } from './run/parse-source.js';
 
 type Dialect = 'sh' | 'bash';
 
@@ -28,7 +29,7 @@ const MAY_HAVE_SCRIPT = /'-\w*c'|shell\.|(?<!de)script/i;
 /** Returns the code after `sh -c`, in the arguments of {@link RUNNERS}, and in values named `script` or `*_SCRIPT`. */
 export function findInlineScripts(code: string): InlineScript[] {
   if (!MAY_HAVE_SCRIPT.test(code)) return [];
-  const source = ts.createSourceFile('source.ts', code, ts.ScriptTarget.Latest, true);
+  const source = parseSource('source.ts', code);
   const nodes = listNodes(source);
   const named = nodes.flatMap(findNamedScripts).filter((value) => textOf(value) !== undefined);
   const dialects = new Map<ts.Node, Dialect>(named.map((value) => [value, 'sh']));
@@ -43,7 +44,7 @@ export function findInlineScripts(code: string): InlineScript[] {
 
 function listNodes(node: ts.Node, nodes: ts.Node[] = []): ts.Node[] {
   nodes.push(node);
-  ts.forEachChild(node, (child) => void listNodes(child, nodes));
+  node.forEachChild((child) => void listNodes(child, nodes));
   return nodes;
 }
 
@@ -91,9 +92,9 @@ function textOf(node: ts.Node): string | undefined {
   if (ts.isStringLiteral(node)) return node.text;
   const isRaw = ts.isTaggedTemplateExpression(node);
   const template = isRaw ? node.template : node;
-  if (!ts.isTemplateLiteral(template)) return undefined;
-  const parts = ts.isTemplateExpression(template)
-    ? [template.head, ...template.templateSpans.map(({ literal }) => literal)]
-    : [template];
+  // The compiler has no `rawText` for this kind of template.
+  if (ts.isNoSubstitutionTemplateLiteral(template)) return isRaw ? template.getText().slice(1, -1) : template.text;
+  if (!ts.isTemplateExpression(template)) return undefined;
+  const parts = [template.head, ...template.templateSpans.map(({ literal }) => literal)];
   return parts.map(({ text, rawText }) => (isRaw ? rawText : text)).join('value');
 }

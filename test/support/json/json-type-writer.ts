@@ -1,5 +1,5 @@
 /** Converts TypeScript types to the notation of `json-shapes.ts`. */
-import ts from 'typescript';
+import ts from 'typescript-6';
 import type { Fields } from './json-shapes.js';
 
 const asName = (words: string): string => words.replace(/(?:^|\W+)(\w)/g, (_, letter: string) => letter.toUpperCase());

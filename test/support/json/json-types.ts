@@ -1,18 +1,20 @@
 /**
  * Reads the JSON documents of all commands from the TypeScript compiler: what `run()` returns, and what is written line
  * by line. So a field is covered as soon as it is in a type, and no test has to produce a document that contains it.
+ *
+ * This needs TypeScript 6. Version 7 orders unions and fields differently, which would change the help and the manual.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import ts from 'typescript';
+import ts from 'typescript-6';
 import type { Fields, Shapes } from './json-shapes.js';
 import { includes, TypeWriter } from './json-type-writer.js';
 
 const OPTIONS: ts.CompilerOptions = {
-  target: ts.ScriptTarget.ES2022,
+  target: ts.ScriptTarget.ES2025,
   module: ts.ModuleKind.ESNext,
   moduleResolution: ts.ModuleResolutionKind.Bundler,
-  lib: ['lib.es2023.d.ts'],
+  lib: ['lib.esnext.d.ts'],
   types: ['node'],
   strict: true,
   noUncheckedIndexedAccess: true,

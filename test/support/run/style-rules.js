@@ -1,5 +1,6 @@
 // The rules of style that neither the linter nor the formatter has. CONTRIBUTING.md explains them.
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
+import { parseSource } from './parse-source.js';
 
 const MAX_LINE_LENGTH = 120;
 
@@ -52,7 +53,7 @@ const OPEN_COMMAND = new RegExp(
  * @returns {{ line: number, message: string }[]}
  */
 export function findViolations(file, text) {
-  const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest, true);
+  const source = parseSource(file, text);
   const violations = findLongComments(text);
   const visit = (node) => {
     const message =
@@ -64,7 +65,7 @@ export function findViolations(file, text) {
       const { line } = source.getLineAndCharacterOfPosition(node.getStart());
       violations.push({ line: line + 1, message });
     }
-    ts.forEachChild(node, visit);
+    node.forEachChild(visit);
   };
   visit(source);
   return violations;
@@ -147,7 +148,5 @@ function isCmd(node) {
 }
 
 function isAssignment(node) {
-  if (!ts.isBinaryExpression(node)) return false;
-  const { kind } = node.operatorToken;
-  return kind >= ts.SyntaxKind.FirstAssignment && kind <= ts.SyntaxKind.LastAssignment;
+  return ts.isBinaryExpression(node) && ts.isAssignmentOperator(node.operatorToken.kind);
 }
