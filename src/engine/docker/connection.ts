@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
-import type { ClientRequest } from 'node:http';
+import type { ClientRequest, RequestOptions } from 'node:http';
 import type { Socket } from 'node:net';
 import { inspect } from 'node:util';
 import { ZkdError, messageOf } from '../../errors.js';
@@ -55,6 +55,17 @@ const ENVIRONMENT_OVERRIDES = {
 /** Keeps Node from computing a TLS server name for each plain HTTP request, which takes 5 ms the first time. */
 const NO_TLS_OPTIONS: object = { servername: '' };
 
+/**
+ * The modem calls the deprecated `url.parse` unless it has a socket path, and Node would print a warning. So a remote
+ * engine gets this path, which `withAddress` replaces.
+ */
+const PLACEHOLDER_SOCKET = 'remote-engine';
+
+/** An agent's method that Node calls for each request, but that its types do not declare. */
+interface RequestQueue {
+  addRequest: (request: ClientRequest, options: RequestOptions) => void;
+}
+
 /** Prepares a connection. Throws a ZkdError if a TLS file is unreadable. */
 export function createDockerConnection(transport: EngineTransport): DockerConnection {
   const common = { ...ENVIRONMENT_OVERRIDES, pathPrefix: '/', timeout: undefined, protocol: 'http' };
@@ -73,17 +84,22 @@ export function createDockerConnection(transport: EngineTransport): DockerConnec
         tls === undefined
           ? new HttpAgent({ keepAlive: true, ...NO_TLS_OPTIONS })
           : new HttpsAgent({ keepAlive: true, ...tlsOptions(tls) });
-      const agent = withConnectTimeout(adaptForModem(baseAgent));
+      const protocol = tls === undefined ? 'http' : 'https';
+      const agent = withConnectTimeout(withAddress(adaptForModem(baseAgent), protocol, host, port));
       return {
         agent,
-        options: { ...common, agent, host, port, protocol: tls === undefined ? 'http' : 'https' },
+        options: { ...common, agent, socketPath: PLACEHOLDER_SOCKET, protocol },
         pingTimeoutMs: PING_TIMEOUT_MS.tcp,
         basePath,
       };
     }
     case 'ssh': {
-      const agent = adaptForModem(new SshAgent(transport));
-      return { agent, options: { ...common, agent, host: 'docker' }, pingTimeoutMs: PING_TIMEOUT_MS.ssh };
+      const agent = withAddress(adaptForModem(new SshAgent(transport)), 'http', 'docker', 80);
+      return {
+        agent,
+        options: { ...common, agent, socketPath: PLACEHOLDER_SOCKET },
+        pingTimeoutMs: PING_TIMEOUT_MS.ssh,
+      };
     }
   }
 }
@@ -113,6 +129,18 @@ function tlsOptions({ ca, cert, key, verify }: TlsMaterial): {
   };
 }
 
+/** Sends every request to this address. Node takes the server name for TLS from the header `Host`. */
+function withAddress<A extends HttpAgent>(agent: A, protocol: string, host: string, port: number): A {
+  const url = new URL(`${protocol}://${host.includes(':') ? `[${host}]` : host}:${port}`);
+  const queue = agent as unknown as RequestQueue;
+  const add = queue.addRequest.bind(agent);
+  queue.addRequest = (request, options) => {
+    request.setHeader('Host', url.host);
+    add(request, { ...options, socketPath: undefined, host, port });
+  };
+  return agent;
+}
+
 /** Adds a timeout for connecting. The modem's own connection timeout would also abort slow requests, such as a stop. */
 function withConnectTimeout<A extends HttpAgent>(agent: A): A {
   const connecting = agent as unknown as { createConnection: (...args: unknown[]) => Socket };
@@ -135,11 +163,11 @@ function withConnectTimeout<A extends HttpAgent>(agent: A): A {
  * so a failure would crash the process. Engines send no redirects, but a proxy may, so the location header is removed.
  */
 function adaptForModem<A extends HttpAgent>(agent: A): A {
-  const queue = agent as unknown as { addRequest: (request: ClientRequest, ...rest: unknown[]) => void };
+  const queue = agent as unknown as RequestQueue;
   const add = queue.addRequest.bind(agent);
-  queue.addRequest = (request, ...rest) => {
+  queue.addRequest = (request, options) => {
     request.prependOnceListener('response', (response) => delete response.headers.location);
-    add(request, ...rest);
+    add(request, options);
   };
   // Second, the modem formats all its options for an unused debug line, including the agent with every open socket.
   // That would take 20 ms per request.

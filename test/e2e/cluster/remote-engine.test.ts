@@ -14,6 +14,7 @@ import { makeCertificates } from '../../support/certificates.js';
 import { openTcpListener, forwardToEngine, type TcpListener } from '../../support/machines/engine-proxy.js';
 import { expectFailure, expectNothingLeft, IMAGE, succeed, useEnsembles } from '../../support/scenario.js';
 import type { StatusDocument, UpDocument } from '../../support/scenario.js';
+import { startZkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 const folder = mkdtempSync(join(tmpdir(), 'zkd-remote.'));
@@ -46,6 +47,13 @@ async function runLifeCycle(env: Readonly<Record<string, string>>, host: string,
 }
 
 describe('an engine over tcp', () => {
+  it('is queried without a deprecation warning from Node', async () => {
+    const { port } = await door((socket) => forwardToEngine(socket));
+    const { exitCode, stderr } = await startZkd(['cluster', 'ls'], { env: { DOCKER_HOST: `tcp://127.0.0.1:${port}` } });
+    expect(stderr).not.toContain('DeprecationWarning');
+    expect(exitCode).toBe(0);
+  });
+
   it('on a remote host requires --bind, and is reached at that host', async () => {
     const certs = join(folder, 'elsewhere');
     const { port } = await door((socket) => forwardToEngine(socket), makeCertificates(certs, [bridge]), bridge);
