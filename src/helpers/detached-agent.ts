@@ -21,7 +21,7 @@ let reporting: Promise<void> | undefined;
 /** Sends the report, and closes the channel. The command that has started the agent may have been killed. */
 async function sendReport(report: StartReport): Promise<void> {
   await new Promise((resolve) => process.send?.(report, resolve));
-  if (process.connected) process.disconnect();
+  if (process.connected) process.disconnect?.();
 }
 
 /** Removes the state file if it still names this process. A later agent may have written its own at the same path. */

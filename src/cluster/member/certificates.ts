@@ -75,7 +75,7 @@ async function issue(request: Omit<CertificateRequest, 'publicKey'>, issuer?: Id
   const { publicKey, privateKey } = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const signer = issuer ? await createSigner(issuer) : { subject: request.subject, publicKey, privateKey };
   const certificate = await sign({ ...request, publicKey }, signer);
-  const key = KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' }).toString();
+  const key = KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' });
   return { key, certificate };
 }
 
