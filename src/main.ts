@@ -1,7 +1,6 @@
 /** The entry point, which `bin/run.js` loads. */
 import { setMaxListeners } from 'node:events';
 import { dirname } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { settings } from '@oclif/core/settings';
 import type { CommandContext } from './cli/command-context.js';
 import { setAccountFallbacks } from './cli/input/account-variables.js';
@@ -23,7 +22,7 @@ setMaxListeners(0);
 settings.enableAutoTranspile = false;
 
 /** The folder of the package. This file is in its folder `dist`. */
-const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
+const ROOT = dirname(import.meta.dirname);
 
 /** Runs the command in `args`. `context` replaces parts of its context, such as its streams. */
 export async function execute(

@@ -1,5 +1,4 @@
 /** Recognizes applications by the paths of their znodes. Pure. */
-import { escapeRegExp } from '../runtime/text/escape-regexp.js';
 import type { Application, VitalZnode } from './application.js';
 import { CLICKHOUSE } from './clickhouse.js';
 import { KAFKA } from './kafka.js';
@@ -29,7 +28,7 @@ export const anyOf = (patterns: readonly RegExp[]): RegExp =>
   new RegExp(patterns.map(({ source }) => source).join('|'));
 
 const SIGNS = APPLICATIONS.map((application) => {
-  const anchors = application.anchors.map((anchor) => new RegExp(`${escapeRegExp(anchor)}$`));
+  const anchors = application.anchors.map((anchor) => new RegExp(`${RegExp.escape(anchor)}$`));
   return { application, pattern: anyOf([...anchors, application.liveProcess]) };
 });
 

@@ -1,5 +1,4 @@
 /** Opens sockets to ZooKeeper servers, with or without TLS. */
-import { createRequire } from 'node:module';
 import { createConnection, isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type Tls from 'node:tls';
@@ -7,7 +6,7 @@ import { hasReason, type ZkdError } from '../errors.js';
 import type { TlsOptions, Tunnel } from './port.js';
 
 /** Loads `node:tls` on demand, because that takes several milliseconds. */
-export const loadTls = (): typeof Tls => createRequire(import.meta.url)('node:tls') as typeof Tls;
+export const loadTls = (): typeof Tls => process.getBuiltinModule('node:tls');
 
 export interface SocketAddress {
   readonly host: string;

@@ -19,15 +19,13 @@ export function groupByExistingDirectory(
 ): ReadonlyMap<string, readonly FileEntry[]> {
   const entries = files.map((file) => ({ ...file, path: posix.resolve('/', file.path) }));
   const listed = new Set(entries.filter(({ content }) => content === undefined).map(({ path }) => path));
-  const groups = new Map<string, FileEntry[]>();
-  for (const entry of entries) {
+  return Map.groupBy(entries, (entry) => {
     let root = posix.dirname(entry.path);
     while (listed.has(root) && root !== '/') root = posix.dirname(root);
     const folder = entry.content === undefined ? entry.path : posix.dirname(entry.path);
     for (const mount of mounts) if (mount.length > root.length && `${folder}/`.startsWith(`${mount}/`)) root = mount;
-    groups.set(root, [...(groups.get(root) ?? []), entry]);
-  }
-  return groups;
+    return root;
+  });
 }
 
 /**

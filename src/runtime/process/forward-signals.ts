@@ -41,10 +41,7 @@ export interface SignalForwarder {
 export function forwardSignals(forward: (signal: ForwardedSignal) => unknown): SignalForwarder {
   let count = 0;
   let lastAt = 0;
-  let giveUp: (error: ZkdError) => void = () => undefined;
-  const exhausted = new Promise<never>((_, reject) => {
-    giveUp = reject;
-  });
+  const { promise: exhausted, reject: giveUp } = Promise.withResolvers<never>();
   void markHandled(exhausted);
   let undeliveredTimer: NodeJS.Timeout | undefined;
   const stopWaiting = (signal: ForwardedSignal, reason: string): void => {

@@ -4,7 +4,6 @@
  */
 import { stripVTControlCharacters } from 'node:util';
 import { hasCredentials, listPasswords } from './credentials.js';
-import { escapeRegExp } from './escape-regexp.js';
 import { linesOf } from './lines.js';
 import { NAME_END, OUTPUT_PATTERNS } from './output-patterns.js';
 import { findSecretRanges, isSecretSetting, listSecretValues, REDACTED, type SecretRule } from './redact.js';
@@ -67,7 +66,7 @@ export function listSecrets({ image, env }: Application): string[] {
 
 function toWordRule(secret: SecretRule): SecretRule {
   if (typeof secret !== 'string' || secret.length >= MIN_LENGTH_WITHIN_WORD) return secret;
-  return new RegExp(String.raw`(?<![a-z\d])${escapeRegExp(secret)}(?![a-z\d])`, 'g');
+  return new RegExp(String.raw`(?<![a-z\d])${RegExp.escape(secret)}(?![a-z\d])`, 'g');
 }
 
 const findOutputSecrets = (text: string, secrets: readonly SecretRule[]): TextRange[] =>

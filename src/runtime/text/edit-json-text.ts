@@ -7,16 +7,14 @@ import { isJsonText, readJsonTokens } from './format-json-text.js';
  */
 const LONG_NUMBER = /(?:^|[\s:,[])-?(?:[\d.]{16}|[\d.]{1,15}[eE][+-]?\d{3})/;
 
-const isRounded = (token: string): boolean =>
+/** Returns whether a token of JSON is a number that `JSON.parse` could round. */
+export const isRounded = (token: string): boolean =>
   /^[-\d]/.test(token) && LONG_NUMBER.test(token) && String(Number(token)) !== token;
 
-/**
- * Turns each number that `JSON.parse` could round into a string, which has `prefix` and the number as it is written.
- * Invalid JSON is returned unchanged.
- */
-export function quoteLongNumbers(json: string, prefix = ''): string {
+/** Turns each number that `JSON.parse` could round into a string. Invalid JSON is returned unchanged. */
+export function quoteLongNumbers(json: string): string {
   if (!LONG_NUMBER.test(json) || !isJsonText(json)) return json;
-  const quote = (token: string): string => (isRounded(token) ? JSON.stringify(prefix + token) : token);
+  const quote = (token: string): string => (isRounded(token) ? JSON.stringify(token) : token);
   return Array.from(readJsonTokens(json), quote).join('');
 }
 

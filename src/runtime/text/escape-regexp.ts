@@ -1,2 +1,5 @@
-/** Returns the source of a regular expression that matches exactly this text. */
+/**
+ * Returns a pattern that matches exactly this text, for a command that users read. `RegExp.escape` is unsuitable there,
+ * because it writes a leading letter or digit as `\xNN`.
+ */
 export const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');

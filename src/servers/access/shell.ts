@@ -67,8 +67,7 @@ export class Shell {
 
   /** Returns what a command prints to stdout. */
   async readText(command: string): Promise<string> {
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of this.run(command)) chunks.push(chunk);
+    const chunks = await Array.fromAsync(this.run(command));
     return Buffer.concat(chunks).toString();
   }
 

@@ -162,8 +162,7 @@ function selectRecent(incidents: readonly Incident[]): Incident[] {
 }
 
 function groupByFamily(incidents: readonly Incident[]): Incident[][] {
-  const families = new Set(incidents.map(({ row }) => row.family));
-  return [...families].map((family) => incidents.filter(({ row }) => row.family === family));
+  return [...Map.groupBy(incidents, ({ row }) => row.family).values()];
 }
 
 function toProblem(series: readonly Incident[], connects: readonly Connect[]): ClientProblem | undefined {

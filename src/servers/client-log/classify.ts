@@ -1,5 +1,4 @@
 /** Decides whether an entry belongs to a client of ZooKeeper, and looks it up in the tables. Pure. */
-import { escapeRegExp } from '../../runtime/text/escape-regexp.js';
 import type { Classification } from '../server-log/catalog/index.js';
 import type { LogEntry } from '../server-log/index.js';
 import { findSystemError, OTHER_CLIENT_CONNECTED } from './system-errors.js';
@@ -50,7 +49,7 @@ const PLACEHOLDER_SOURCES: Readonly<Record<string, string>> = {
 const toSource = (template: Template): string =>
   template
     .split(PLACEHOLDER)
-    .map((part) => PLACEHOLDER_SOURCES[part] ?? escapeRegExp(part))
+    .map((part) => PLACEHOLDER_SOURCES[part] ?? RegExp.escape(part))
     .join('');
 
 const PATTERNS: readonly Pattern[] = CLIENT_ROWS.flatMap((row) =>

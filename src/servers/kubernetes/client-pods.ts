@@ -85,6 +85,5 @@ const toHostname = (name: string): string => name.slice(0, 63).replace(/(?<![-.]
 
 /** Java writes an IPv6 address in full, and Kubernetes shortens it. */
 function canonical(address: string): string {
-  const url = `http://[${address}]`;
-  return URL.canParse(url) ? new URL(url).hostname : address;
+  return URL.parse(`http://[${address}]`)?.hostname ?? address;
 }

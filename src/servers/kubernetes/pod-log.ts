@@ -66,8 +66,7 @@ async function* readContainers(source: PodLogSource, options: LogStreamOptions):
     return;
   }
   const [earlier, later] = await Promise.all([collectLog(previous), collectLog(current)]);
-  const items: (LogLine | Unavailable)[] = [];
-  for await (const item of joinLogs([earlier].flat(), [later].flat())) items.push(item);
+  const items = await Array.fromAsync(joinLogs([earlier].flat(), [later].flat()));
   yield* items.slice(Math.max(items.length - options.tail, 0));
 }
 

@@ -57,12 +57,7 @@ export function traceSession(session: string, logs: readonly (readonly LogEntry[
 /** Returns the expired sessions in the logs of one ensemble, oldest first. */
 export function findExpiries(logs: readonly (readonly LogEntry[])[]): Expiry[] {
   const startupTimes = logs.flatMap(findStartupTimes);
-  const eventsBySession = new Map<string, SessionEvent[]>();
-  for (const event of readAllEvents(logs)) {
-    const events = eventsBySession.get(event.session) ?? [];
-    events.push(event);
-    eventsBySession.set(event.session, events);
-  }
+  const eventsBySession = Map.groupBy(readAllEvents(logs), ({ session }) => session);
   const expiries = [...eventsBySession.values()].flatMap((events) => toExpiry(events, startupTimes) ?? []);
   return expiries.sort((a, b) => a.timeMs - b.timeMs);
 }

@@ -92,12 +92,7 @@ async function selectAwake(all: readonly ContainerDetails[], context: ActionCont
 
 /** Groups replicas by the chroot of their connection string, because each chroot needs its own session. */
 export function groupByChroot(replicas: readonly ContainerDetails[]): Map<string | null, ContainerDetails[]> {
-  const groups = new Map<string | null, ContainerDetails[]>();
-  for (const replica of replicas) {
-    const chroot = ownerOf(replica).connect?.chroot ?? null;
-    groups.set(chroot, [...(groups.get(chroot) ?? []), replica]);
-  }
-  return groups;
+  return Map.groupBy(replicas, (replica) => ownerOf(replica).connect?.chroot ?? null);
 }
 
 /** Waits until the replicas of one chroot get requests, each below its own root. Rejects like {@link awaitReplica}. */

@@ -81,9 +81,7 @@ async function listEntriesOfImage(engine: Engine, container: ContainerDetails, f
   // It is never started, but the engine requires a command.
   const id = await engine.createContainer({ name, image: container.imageId, network: 'none', command: ['true'] });
   try {
-    const entries: FolderEntry[] = [];
-    for await (const entry of engine.listEntries(id, folder)) entries.push(entry);
-    return entries;
+    return await Array.fromAsync(engine.listEntries(id, folder));
   } finally {
     await remove();
   }

@@ -165,8 +165,7 @@ function fieldsOverwrittenIn(current: TreeRecord, { data, acl }: WrittenNode): r
 
 /** Finds the znodes that the change has created, and below which nobody has written since. */
 async function findRemovable(session: ZooKeeperSession, created: AsyncIterable<NodeStates>): Promise<Set<string>> {
-  const all: NodeStates[] = [];
-  for await (const states of created) all.push(states);
+  const all = await Array.fromAsync(created);
   const removable = new Set<string>();
   const removableChildren = new Map<string, number>();
   for (const states of all.reverse()) {

@@ -248,12 +248,7 @@ class TreeWriter {
   }
 
   #enter(path: string, record: AnnotatedRecord): PendingNode {
-    let settle: PendingNode['settle'] = () => undefined;
-    let fail: PendingNode['fail'] = () => undefined;
-    const exists = new Promise<boolean>((resolve, reject) => {
-      settle = resolve;
-      fail = reject;
-    });
+    const { promise: exists, resolve: settle, reject: fail } = Promise.withResolvers<boolean>();
     // The pool reports a failure; this promise only passes it on to children that wait, and there may be none.
     void markHandled(exists);
     this.#pending.set(path, exists);

@@ -61,10 +61,7 @@ export async function probeServers(
 ): Promise<ProbeResult[]> {
   const results = await resolveServers(options, signal);
   const diagnoses = new Map<ProbeResult, ServerDiagnosis>();
-  let onServing = (): void => undefined;
-  const serving = new Promise<void>((resolve) => {
-    onServing = resolve;
-  });
+  const serving: PromiseWithResolvers<void> = Promise.withResolvers();
   const probes = results.map(async (result) => {
     if (!result.address) return;
     const diagnosis = await probeServer(
@@ -72,9 +69,9 @@ export async function probeServers(
       { timeoutMs: timeMs, tls: options.tls, flagPrefix: options.origin?.flagPrefix, signal },
     );
     diagnoses.set(result, diagnosis);
-    if (diagnosis.serves === 'yes') onServing();
+    if (diagnosis.serves === 'yes') serving.resolve();
   });
-  await Promise.race([Promise.all(probes), serving.then(() => sleep(OTHER_SERVERS_WAIT_MS))]);
+  await Promise.race([Promise.all(probes), serving.promise.then(() => sleep(OTHER_SERVERS_WAIT_MS))]);
   return results.map((result) => ({ ...result, diagnosis: diagnoses.get(result) ?? result.diagnosis }));
 }
 

@@ -60,7 +60,7 @@ export const containerFlags = {
     summary: 'Health check: a shell command, or a JSON array.',
   }),
   ...advanced({
-    // The flag is not called `--env-file`, because Node 20 interprets that option itself, anywhere on the command line.
+    // The flag is not called `--env-file`, because Node interprets that option itself, anywhere on the command line.
     'env-from': string({
       ...REPEATABLE,
       env: 'ZKD_ENV_FROM',

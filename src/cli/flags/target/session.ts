@@ -103,7 +103,7 @@ export const otherSideFlags = {
 
 function parseAdminUrls(input: string): URL[] {
   return input.split(',').map((text) => {
-    const url = /^https?:\/\/[^@]+$/.test(text.trim()) && URL.canParse(text) ? new URL(text) : undefined;
+    const url = /^https?:\/\/[^@]+$/.test(text.trim()) ? URL.parse(text) : null;
     if (!url) throw invalidValue('--admin-url', text, 'a URL such as http://zk1:8080, without credentials');
     return url;
   });

@@ -19,8 +19,7 @@ const TAIL_LINES = 500;
 export async function readLaterEvents(engine: Engine, container: string, recordedAt: string): Promise<LaterEvents> {
   const recordedAtMs = Date.parse(recordedAt);
   const since = recordedAtMs / 1000;
-  const tail: LogLine[] = [];
-  for await (const line of engine.logs(container, { since, tail: TAIL_LINES })) tail.push(line);
+  const tail = await Array.fromAsync(engine.logs(container, { since, tail: TAIL_LINES }));
   // The engine counts each part of a long line, so it may have cut the log although it has sent fewer lines.
   const lines = tail.length < TAIL_LINES / 2 ? tail : engine.logs(container, { since });
   let hasWriteError = false;

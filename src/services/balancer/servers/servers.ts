@@ -90,7 +90,7 @@ function normalizeAddress(address: string): string | undefined {
   const family = isIP(address);
   if (family === 0 || /^(127|0)\./.test(address)) return undefined;
   if (family === 4) return address;
-  const host = URL.canParse(`http://[${address}]`) ? new URL(`http://[${address}]`).hostname.slice(1, -1) : '';
+  const host = URL.parse(`http://[${address}]`)?.hostname.slice(1, -1) ?? '';
   const [, high, low] = /^::ffff:([\da-f]+):([\da-f]+)$/.exec(host) ?? [];
   if (high !== undefined && low !== undefined) return normalizeAddress(toDottedQuad(high, low));
   // If the first 96 bits are 0, the address is loopback, unspecified, or an obsolete form of an IPv4 address.

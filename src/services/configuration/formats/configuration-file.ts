@@ -45,7 +45,6 @@ export const MAX_KEYS = 100_000;
 export const MAX_MEGABYTES = 64;
 
 export const LONE_SURROGATE_PROBLEM = String.raw`a \u escape is an unpaired surrogate, which UTF-8 cannot store`;
-export const hasLoneSurrogate = (text: string): boolean => /\p{Surrogate}/u.test(text);
 
 /** Creates the entry for a `path` that starts with the application. Throws `usage` if it is not a valid key. */
 export function entryOf(path: string, line: number, value: FileValue): FileEntry {

@@ -4,7 +4,6 @@ import { invalidFileError } from '../../../runtime/text/yaml-problems.js';
 import {
   appOf,
   entryOf,
-  hasLoneSurrogate,
   LONE_SURROGATE_PROBLEM,
   MAX_KEYS,
   type Assignment,
@@ -63,7 +62,7 @@ function documentOf(
   const entries: FileEntry[] = [];
   const lists = new Map<string, number>();
   for (const { line, name, value, encodingProblem } of assignments) {
-    const isBroken = hasLoneSurrogate(name) || hasLoneSurrogate(value);
+    const isBroken = !name.isWellFormed() || !value.isWellFormed();
     const problem = isBroken ? LONE_SURROGATE_PROBLEM : problemOfName(name);
     if (encodingProblem !== undefined && mayBeSkipped) encodingProblems.push(`line ${line}: ${encodingProblem}`);
     else if (encodingProblem !== undefined) report(line, encodingProblem);

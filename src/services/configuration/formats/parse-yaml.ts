@@ -18,7 +18,6 @@ import {
 import {
   appOf,
   checkApplicationName,
-  hasLoneSurrogate,
   LONE_SURROGATE_PROBLEM,
   MAX_KEYS,
   type ConfigurationFile,
@@ -203,7 +202,7 @@ function checkScalar(
   const { type, tag, source: written = '', range } = node;
   if (!range) return;
   const [start] = range;
-  if (hasLoneSurrogate(written)) report(start, LONE_SURROGATE_PROBLEM);
+  if (!written.isWellFormed()) report(start, LONE_SURROGATE_PROBLEM);
   if (type !== 'PLAIN') return;
   if (role === 'key') {
     if (COLON_IN_NAME.test(written)) ambiguousTexts.push({ line: lines.linePos(start).line, text: written, names: [] });

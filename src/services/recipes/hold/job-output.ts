@@ -29,11 +29,9 @@ export class JobOutput {
   #unprintedBytes = 0;
   #readAheadBytes = 0;
   #resumeReading = (): void => undefined;
-  #onStdoutClosed = (): void => undefined;
+  readonly #stdoutClosed: PromiseWithResolvers<void> = Promise.withResolvers();
   /** Resolves if there was output for a stdout that its reader has closed. */
-  readonly stdoutClosed = new Promise<void>((resolve) => {
-    this.#onStdoutClosed = resolve;
-  });
+  readonly stdoutClosed = this.#stdoutClosed.promise;
 
   constructor(name: string, context: JobOutputContext) {
     this.#name = name;
@@ -103,7 +101,7 @@ export class JobOutput {
     this.#discarded.add(stream);
     if (isWritten === undefined)
       this.#context.warn(`The ${stream} of container "${this.#name}" is incomplete, because it was not read in time`);
-    else if (stream === 'stdout') this.#onStdoutClosed();
+    else if (stream === 'stdout') this.#stdoutClosed.resolve();
   }
 
   /** Returns the result of a write, or undefined if the job cannot wait for it. */

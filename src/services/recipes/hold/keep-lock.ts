@@ -89,10 +89,10 @@ class LockKeeper implements HeldLock {
   proof: Timestamp;
   rules: HoldRules;
   readonly czxid: string;
-  readonly lost: Promise<LossReason>;
-  readonly revoked: Promise<void>;
-  #resolveLost: (reason: LossReason) => void = () => undefined;
-  #resolveRevoked: () => void = () => undefined;
+  readonly #lost = Promise.withResolvers<LossReason>();
+  readonly lost = this.#lost.promise;
+  readonly #revoked: PromiseWithResolvers<void> = Promise.withResolvers();
+  readonly revoked = this.#revoked.promise;
   #isStopped = false;
   #isSuspended = false;
   /** When the last proof was requested. */
@@ -114,12 +114,6 @@ class LockKeeper implements HeldLock {
     this.#proofSentAt = proof;
     this.rules = rules;
     this.czxid = czxid;
-    this.lost = new Promise((resolve) => {
-      this.#resolveLost = resolve;
-    });
-    this.revoked = new Promise((resolve) => {
-      this.#resolveRevoked = resolve;
-    });
   }
 
   start(watched: WatchedNode): void {
@@ -231,7 +225,7 @@ class LockKeeper implements HeldLock {
           this.#reportLoss('removed');
           return;
         }
-        if (found.data.toString() === REVOKE_REQUEST) this.#resolveRevoked();
+        if (found.data.toString() === REVOKE_REQUEST) this.#revoked.resolve();
         while ((await watch.next()) !== 'fired') this.#checkReconnect();
       } catch (error) {
         const { state } = this.session;
@@ -248,6 +242,6 @@ class LockKeeper implements HeldLock {
   #reportLoss(reason: LossReason): void {
     if (this.#isStopped) return;
     this.stop();
-    this.#resolveLost(reason);
+    this.#lost.resolve(reason);
   }
 }

@@ -69,8 +69,7 @@ class Agent {
   readonly #identity: EngineIdentity;
   readonly #log: AgentLog;
   readonly #observer: ContainerObserver;
-  readonly #firstListing: Promise<void>;
-  #onFirstListing: () => void = () => undefined;
+  readonly #firstListing: PromiseWithResolvers<void> = Promise.withResolvers();
   /** The reconciler of the current session; undefined while this agent is not the leader. */
   #reconciler: RecordReconciler | undefined;
   #session: ZooKeeperSession | undefined;
@@ -106,9 +105,6 @@ class Agent {
       onChange: (id) => void this.#reconcile(id),
       stopGraceMs: STOP_GRACE_MS,
     });
-    this.#firstListing = new Promise((resolve) => {
-      this.#onFirstListing = resolve;
-    });
   }
 
   get #rules(): AgentRules {
@@ -122,7 +118,7 @@ class Agent {
       resyncMs: this.#rules.resyncMs,
       signal: AbortSignal.any([signal, controller.signal]),
       onRefresh: () => {
-        this.#onFirstListing();
+        this.#firstListing.resolve();
         void this.#verify();
       },
       onAvailabilityChange: (problem) => this.#log.reportEngine(problem),
@@ -188,7 +184,7 @@ class Agent {
     this.#isConnected = true;
     const warnings = automatic ? [] : await unlessAborted(writeStoredRules(session, leasePath, rules), signal);
     for (const warning of warnings) this.#log.reportFilterProblem(warning);
-    await unlessAborted(this.#firstListing, signal);
+    await unlessAborted(this.#firstListing.promise, signal);
     const { marks, watch } = await unlessAborted(watchMarks(session, engineId), signal);
     this.#marks = marks;
     this.#log.reportLeading(name, rules.root, rules.filter);

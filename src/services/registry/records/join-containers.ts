@@ -102,11 +102,9 @@ export function joinContainers(instances: readonly Instance[], view: EngineView 
  * running container that has the address on one of its networks, or publishes the port at exactly that address.
  */
 function containerFinder({ engine, containers }: EngineView): (record: ServiceRecord) => ContainerSummary | undefined {
-  const byId = new Map<string, ContainerSummary[]>();
+  const byId = Map.groupBy(containers, ({ id }) => id.slice(0, MIN_ID_LENGTH));
   const byAddress = new Map<string, ContainerSummary>();
   for (const container of containers) {
-    const shortId = container.id.slice(0, MIN_ID_LENGTH);
-    byId.set(shortId, [...(byId.get(shortId) ?? []), container]);
     if (container.state !== 'running') continue;
     const addresses = [
       ...container.networks.map(({ address }) => address),

@@ -28,7 +28,7 @@ export async function adviseOnConflicts(
   const foreign = containers.filter((container) => belongsElsewhere(container, request.owner ?? {}));
   if (foreign.length > 0) return suggestServiceRemovals(engine, foreign, { selectedRoot: request.owner?.root });
   const keys = new Set(conflicts.flatMap(({ differs }) => differs ?? ['unknown']));
-  if ([...keys].some((key) => !CHANGEABLE_KEYS.has(key))) return removalAdvice(conflicts);
+  if (!keys.isSubsetOf(CHANGEABLE_KEYS)) return removalAdvice(conflicts);
   const successors = await Promise.all(
     containers.map((container) => describeSuccessor(engine, container, container.image)),
   );
