@@ -2,7 +2,7 @@
  * Issues ECDSA P-256 certificates that Java, Node and Python's strict mode accept. This module is loaded on first use.
  */
 import 'reflect-metadata';
-import { createPrivateKey, KeyObject, randomBytes, webcrypto } from 'node:crypto';
+import { createPrivateKey, KeyObject, randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
 import { MAX_LINKS } from '../model/ca-files.js';
@@ -19,14 +19,14 @@ const { clientAuth, serverAuth } = x509.ExtendedKeyUsage;
 
 interface CertificateRequest {
   readonly subject: string | x509.Name;
-  readonly publicKey: x509.PublicKey | webcrypto.CryptoKey;
+  readonly publicKey: x509.PublicKey | CryptoKey;
   readonly validMs: number;
   readonly extensions: readonly x509.Extension[];
 }
 
 /** The subject and the keys of a CA. */
 interface Signer extends Pick<CertificateRequest, 'subject' | 'publicKey'> {
-  readonly privateKey: webcrypto.CryptoKey;
+  readonly privateKey: CryptoKey;
 }
 
 /**
@@ -46,7 +46,7 @@ const leafExtensions = (): x509.Extension[] => [
 async function createSigner({ key, certificate }: Identity): Promise<Signer> {
   const { subjectName, publicKey } = new x509.X509Certificate(certificate);
   const encoded = createPrivateKey(key).export({ type: 'pkcs8', format: 'der' });
-  const privateKey = await webcrypto.subtle.importKey('pkcs8', encoded, ALGORITHM, false, ['sign']);
+  const privateKey = await crypto.subtle.importKey('pkcs8', encoded, ALGORITHM, false, ['sign']);
   return { subject: subjectName, publicKey, privateKey };
 }
 
@@ -72,7 +72,7 @@ async function sign({ subject, publicKey, validMs, extensions }: CertificateRequ
 
 /** Creates a key and its certificate. Without an issuer, the certificate is self-signed. */
 async function issue(request: Omit<CertificateRequest, 'publicKey'>, issuer?: Identity): Promise<Identity> {
-  const { publicKey, privateKey } = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
+  const { publicKey, privateKey } = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const signer = issuer ? await createSigner(issuer) : { subject: request.subject, publicKey, privateKey };
   const certificate = await sign({ ...request, publicKey }, signer);
   const key = KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' });
