@@ -5,6 +5,8 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+// Loading execa opens stdin. If the engine did that during a test, it would look like a leaked handle.
+import 'execa';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { ZkdError } from '../../../src/errors.js';
 import { openEngine } from '../../../src/engine/index.js';
