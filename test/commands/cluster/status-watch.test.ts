@@ -31,7 +31,7 @@ async function watchThrough(
 ): Promise<RunResult> {
   const before = new Set<unknown>(process.listeners(signal));
   const deliver = (): void => {
-    const listeners = process.listeners(signal) as NodeJS.SignalsListener[];
+    const listeners = process.listeners(signal) as ((name: NodeJS.Signals) => void)[];
     for (const listener of listeners) if (!before.has(listener)) listener(signal);
   };
   const left = [...steps];

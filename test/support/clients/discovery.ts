@@ -35,7 +35,7 @@ export async function compileJavaServices({
       child.stdin.write(`${words.join(' ')}\n`);
       const results: string[] = [];
       for (;;) {
-        const { value, done } = (await lines.next()) as IteratorResult<string, undefined>;
+        const { value, done } = await lines.next();
         if (done === true) throw new Error(`the Java program has ended at "${words.join(' ')}"`);
         if (value === 'END') return results;
         results.push(value.replace('FOUND ', ''));

@@ -55,7 +55,7 @@ export function parseCertificate(file: PemFile, keyFile: PemFile = file): Certif
       names: namesOf(leaf),
       expiresAt: new Date(leaf.validTo).toISOString(),
     },
-    pem: `${certificates}${key.export({ type: 'pkcs8', format: 'pem' }).toString()}`,
+    pem: `${certificates}${key.export({ type: 'pkcs8', format: 'pem' })}`,
   };
 }
 
