@@ -6,7 +6,7 @@ import { webcrypto } from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
 import type { Transform } from 'node:stream';
 import promises from 'node:timers/promises';
-import { Gunzip } from 'node:zlib';
+import zlib, { Gunzip, type CompressCallback, type InputType, type ZlibOptions } from 'node:zlib';
 import { afterAll, beforeAll, vi } from 'vitest';
 
 /** Turns of the event loop before each jump, so that no timer overtakes a round trip of the fakes. */
@@ -58,9 +58,22 @@ function watchedTransform(this: Transform, ...[chunk, encoding, done]: Parameter
   });
 }
 
+const { gzip } = zlib;
+/** The number of running calls of `zlib.gzip`, which uses no stream. */
+let gzipJobs = 0;
+
+function watchedGzip(data: InputType, ...rest: [ZlibOptions, CompressCallback] | [CompressCallback]): void {
+  const [options, done] = rest.length === 1 ? [{}, rest[0]] : rest;
+  gzipJobs += 1;
+  gzip(data, options, (...result) => {
+    gzipJobs -= 1;
+    done(...result);
+  });
+}
+
 function isCompressing(): boolean {
   for (const stream of compressing) if (stream.destroyed) compressing.delete(stream);
-  return compressing.size > 0;
+  return compressing.size + gzipJobs > 0;
 }
 
 /** The number of running crypto operations, which Node does not list as active either. */
@@ -108,6 +121,7 @@ export function useQuickTime({ maxJumpMs }: { readonly maxJumpMs?: number } = {}
     promises.setTimeout = sleep;
     endCounting = countKeyJobs();
     zlibStream._transform = watchedTransform;
+    Object.defineProperty(zlib, 'gzip', { value: watchedGzip });
     syncBuiltinESMExports();
     advancing = run();
   });
@@ -118,6 +132,7 @@ export function useQuickTime({ maxJumpMs }: { readonly maxJumpMs?: number } = {}
     promises.setTimeout = pause;
     endCounting();
     zlibStream._transform = transform;
+    Object.defineProperty(zlib, 'gzip', { value: gzip });
     syncBuiltinESMExports();
   });
 }

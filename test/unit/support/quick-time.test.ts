@@ -1,7 +1,8 @@
 import { randomBytes, webcrypto } from 'node:crypto';
-import { promisify } from 'node:util';
-import { gunzip, gzip } from 'node:zlib';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
+import { gunzip, gzip } from '../../../src/runtime/streams/compress.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 
 useQuickTime();
@@ -10,7 +11,7 @@ it('the fake clock pauses while data is compressed and decompressed', async () =
   const timer = setInterval(() => undefined, 1000);
   const startedAt = performance.now();
   const data = randomBytes(5_000_000);
-  expect((await promisify(gunzip)(await promisify(gzip)(data))).equals(data)).toBe(true);
+  expect((await buffer(gunzip(gzip(Readable.from([data]))))).equals(data)).toBe(true);
   clearInterval(timer);
   expect(performance.now() - startedAt).toBeLessThan(10_000);
 });
