@@ -97,6 +97,7 @@ const isBase64 = (text: string): boolean => Buffer.from(text, 'base64').toString
 /** Recognizes padded Base64, also after a label such as `base64:`. Few keys have both cases and the right length. */
 function endsWithBase64(word: string): boolean {
   const text = word.slice(word.lastIndexOf(':') + 1);
-  if (!text.endsWith('=') || !isBase64(text)) return false;
+  const hasOnlyPadding = /^[^=]*==?$/.test(word);
+  if (!hasOnlyPadding || !isBase64(text)) return false;
   return text.endsWith('==') || (/[a-z]/.test(text) && /[A-Z]/.test(text));
 }

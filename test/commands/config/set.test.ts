@@ -34,6 +34,11 @@ describe('config set APP KEY=VALUE', () => {
     expect([textOf(`/config/blog/${key}`), textOf('/config/blog')]).toEqual(['debug', '']);
   });
 
+  it('takes labelled Base64 for the value of a key', async () => {
+    expect(await world.run('set', ['blog', 'APP_KEY=base64:YWJjZA=='])).toMatchObject({ exitCode: 0 });
+    expect(textOf('/config/blog/APP_KEY')).toBe('base64:YWJjZA==');
+  });
+
   it('rejects a space before the equals sign, which would become part of the key', async () => {
     expect(await world.run('set', ['shop', 'color = red'])).toMatchObject({ exitCode: 2 });
   });

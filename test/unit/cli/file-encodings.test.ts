@@ -12,6 +12,7 @@ import { readCredentials } from '../../../src/servers/connection/credentials.js'
 import { readClientConfig } from '../../../src/servers/connection/java-files/client-config.js';
 import { formatYaml } from '../../../src/services/configuration/formats/format-yaml.js';
 import { parseFile } from '../../../src/services/configuration/formats/parse-file.js';
+import { failureOf } from '../../support/failure-of.js';
 
 let folder: string;
 beforeAll(async () => void (folder = await mkdtemp(join(tmpdir(), 'zkd-encodings-'))));
@@ -81,6 +82,14 @@ describe('a configuration', () => {
     ['a.properties', String.raw`a=\u0000\ufffd`],
   ])('can escape both characters in %s', async (name, text) => {
     expect(await valueOf(name, text)).toBe('\0\uFFFD');
+  });
+
+  it.each([
+    [Buffer.from('a=caf\uFFFD'), 1],
+    [Buffer.from('a=café', 'latin1'), 0],
+  ])('gets the advice to escape U+FFFD only if it really has that character (%#)', async (bytes, count) => {
+    const { suggestions } = await failureOf(parseFile(bytes, 'a.properties', { app: 'shop' }));
+    expect(suggestions.map(String).filter((text) => text.includes('U+FFFD itself'))).toHaveLength(count);
   });
 
   it('can be applied after an export of both characters', async () => {

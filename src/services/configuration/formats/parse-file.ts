@@ -1,4 +1,5 @@
 /** Reads the file of `config apply` and `config diff`, in the format that `--format` or the file's name selects. */
+import { isUtf8 } from 'node:buffer';
 import { basename } from 'node:path';
 import { ZkdError } from '../../../errors.js';
 import { decodeText, splitLines } from '../../../runtime/text/decode-text.js';
@@ -44,15 +45,15 @@ export async function parseFile(bytes: Buffer, source: string, options: FileOpti
   if (jsonComment !== undefined) throw invalidFileError(source, [jsonComment]);
   const selectedFormat = format ?? formatOfName(basename(source));
   if (format === undefined) rejectNestedYaml(input, selectedFormat);
-  const file = await parseAs(input, selectedFormat).catch(suggestEscape);
+  const file = await parseAs(input, selectedFormat).catch((error: unknown) => suggestEscape(error, bytes));
   if (file.collisions.length > 0) throw invalidFileError(source, file.collisions);
   checkFolders(file.values.keys(), source);
   return file;
 }
 
 /** Adds the advice for a file that is valid UTF-8, such as an earlier release's export of a value with U+FFFD. */
-function suggestEscape(error: unknown): never {
-  const needsEscape = error instanceof ZkdError && error.message.includes(NOT_UTF8_PROBLEM);
+function suggestEscape(error: unknown, bytes: Buffer): never {
+  const needsEscape = error instanceof ZkdError && error.message.includes(NOT_UTF8_PROBLEM) && isUtf8(bytes);
   throw needsEscape ? error.with({ suggestions: [ESCAPE_SUGGESTION] }) : error;
 }
 
