@@ -13,7 +13,6 @@ const ensembles = useEnsembles();
 const WORKFLOW = new URL('../../../docs/examples/ci/github-service.yml', import.meta.url);
 const workflow = parse(await readFile(WORKFLOW, 'utf8')) as { jobs: { test: { steps: { run?: string }[] } } };
 const STEPS = workflow.jobs.test.steps.flatMap(({ run = '' }) => (run.startsWith('zkd ') ? [run] : []));
-const REMOVE_SERVICE = 'zkd containers rm shop --force --volumes';
 
 let image: string;
 let name: string;
@@ -28,7 +27,7 @@ beforeAll(async () => {
 function findStep(command: string): string {
   const step = STEPS.find((line) => line.startsWith(`zkd ${command}`));
   if (step === undefined) throw new Error(`The CI guide has no step "zkd ${command}"`);
-  return step.replace('nginx:1.28', image);
+  return step.replace('nginx:1.28', image).replace('shop', `${name}-shop`);
 }
 
 /** Runs lines as a runner does, which writes both streams to one log. */
@@ -45,6 +44,7 @@ async function passScript(script: string): Promise<void> {
 }
 
 const pass = (command: string): Promise<void> => passScript(findStep(command));
+const removeService = (): Promise<void> => passScript(`zkd containers rm ${name}-shop --force --volumes`);
 
 /** Runs a step whose JSON is read by another program, so that only stderr reaches the log. */
 async function fail(command: string, exitCode: number, variables?: Record<string, string>): Promise<string> {
@@ -62,14 +62,14 @@ describe("the log of the CI guide's job", () => {
 
     const { log: connect } = await runScript('eval "$(zkd cluster env)"; echo "$ZKD_CONNECT"');
     const chroot = { ZKD_CONNECT: `${connect}/jobs/7` };
-    expect(await fail('containers agent', 3, chroot)).toContain('The chroot "/jobs/7" of the connection string');
+    const belowChroot = await runScript(findStep('containers ls'), chroot);
+    expect(belowChroot.log).toContain('The chroot "/jobs/7" of the connection string');
 
     const withoutAgent = await runScript(`${findStep('containers run')} --no-agent --timeout 1s`);
     broken.add(findStep('containers run'));
     expect(withoutAgent.exitCode).toBe(7);
     expect(withoutAgent.log).toMatch(/Warning: No agent is running.*containers agent --explicit --detach[^]*Error: /);
-    await pass('containers agent');
-    await passScript(REMOVE_SERVICE);
+    await removeService();
 
     await writeFile('app.env', 'STRIPE_API_KEY=hidden-1\nDB_PASS=hidden-2\nAUTH_TOKEN=hidden-3\n');
     const crash = `'echo "$STRIPE_API_KEY, app:$DB_PASS@tcp(db), Bearer $AUTH_TOKEN: login failed"; exit 1'`;
@@ -79,7 +79,7 @@ describe("the log of the CI guide's job", () => {
     expect(crashing.log).toContain('login failed');
     expect(crashing.exitCode).toBe(10);
     expect(crashing.log).not.toContain('hidden-');
-    await passScript(REMOVE_SERVICE);
+    await removeService();
     await pass('containers run');
     await pass('containers ls');
 

@@ -83,7 +83,9 @@ describe('a job with a service', () => {
         await runStep(`zkd cluster stop ${name}`);
       }
       // Unlike the test's web server, ZooKeeper's image has anonymous volumes.
-      const line = run.replace('nginx:1.28', `${IMAGE} -- sh -c 'trap exit TERM; sleep 600 & wait'`);
+      const line = run
+        .replace('shop', service)
+        .replace('nginx:1.28', `${IMAGE} -- sh -c 'trap exit TERM; sleep 600 & wait'`);
       if (run.startsWith('zkd ')) output += await runStep(line, variables);
     }
     expect(output).toContain('deleted the data in 6 anonymous volumes');
