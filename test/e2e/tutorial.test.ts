@@ -28,7 +28,7 @@ it('the tutorial works as written, and prints what it shows', async () => {
     mounted = names.trim().split(/\s+/);
   };
   const observed = steps.map((step) =>
-    step.command.startsWith('zkd containers rm') ? { ...step, before: readVolumes } : step,
+    step.command.startsWith('zkd cluster down') ? { ...step, before: readVolumes } : step,
   );
   const failures = await followSteps(observed, SETTINGS);
   const remaining = await docker('volume', 'ls', '--quiet');
