@@ -1,19 +1,34 @@
 /** Reads the process table from Linux's `/proc` (proc(5)). */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { constants } from 'node:os';
-import { MARK_VARIABLE, type ProcessInfo, type ProcessTable } from './process-info.js';
+import { MARK_VARIABLE, type ListOptions, type ProcessInfo, type ProcessTable } from './process-info.js';
 import { logIgnoredError } from '../ignore-error.js';
 import { hasSystemCode } from '../../errors.js';
 
-export const procTable: ProcessTable = {
-  hidesEnvironments: false,
-  list({ since } = {}) {
-    const all = readdirSync('/proc').map(Number).filter(Number.isInteger);
-    const pids = since === undefined ? all : startedSince(since, all);
-    return pids.flatMap((pid) => readProcess(pid) ?? []);
-  },
-  find: readProcess,
-};
+/** Limits a listing on a machine that keeps starting short-lived processes. */
+const MAX_LISTING_ROUNDS = 100;
+
+export const procTable: ProcessTable = { hidesEnvironments: false, list: listProcesses, find: readProcess };
+
+/** A process may start a child and exit before it is read. So whenever one has ended, this looks for new ones. */
+function listProcesses({ since }: ListOptions = {}): ProcessInfo[] {
+  const seen = new Set<number>();
+  const processes: ProcessInfo[] = [];
+  for (let round = 0; round < MAX_LISTING_ROUNDS; round += 1) {
+    const pids = listIds(since).filter((pid) => !seen.has(pid));
+    for (const pid of pids) seen.add(pid);
+    const found = pids.flatMap((pid) => readProcess(pid) ?? []);
+    for (const info of found) processes.push(info);
+    const running = found.filter(({ hasEnded }) => !hasEnded);
+    if (running.length === pids.length) break;
+  }
+  return processes;
+}
+
+function listIds(since: number | undefined): readonly number[] {
+  const all = readdirSync('/proc').map(Number).filter(Number.isInteger);
+  return since === undefined ? all : startedSince(since, all);
+}
 
 /** Selects the ids from `first` to the newest one. Linux assigns ascending ids, and wraps around after the highest. */
 function startedSince(first: number, pids: readonly number[]): readonly number[] {

@@ -1,8 +1,8 @@
 /**
  * A command and all processes that it has started, which are the tree's members. The tree's mark is a unique id that
  * they inherit in an environment variable. A process is a member in any of these cases: it is in the command's own
- * process group; it has the mark; it is a child of a member; it was a member at an earlier listing; or it is an orphan
- * in a group that only zkd and the command use.
+ * process group or session; it has the mark; it is a child of a member; it was a member at an earlier listing; or it is
+ * an orphan in a group that only zkd and the command use.
  */
 import { messageOf } from '../../errors.js';
 import { currentTimestamp } from '../timestamp.js';
@@ -38,6 +38,8 @@ export class ProcessTree {
   readonly #table: ProcessTable;
   readonly #known = new KnownMembers();
   #command: CommandProcess | undefined;
+  /** The process session of a command with its own group. It can outlive that group. */
+  #session: number | undefined;
   #unassignedOrphans: readonly ProcessInfo[] = [];
   #listError: string | null = null;
   #uncertainty: string | null = null;
@@ -108,6 +110,7 @@ export class ProcessTree {
   /** Sets the command that has just started. Known members of an earlier command stay in the tree. */
   setCommand(command: CommandProcess): void {
     this.#command = command;
+    this.#session = command.hasOwnGroup ? command.pid : undefined;
   }
 
   /** Adds what another process, such as the watchdog, has found out about this tree. */
@@ -165,6 +168,8 @@ export class ProcessTree {
       return undefined;
     }
     this.#listError = null;
+    // The system may reuse the id of an empty session.
+    if (!running.some((info) => this.#isInSession(info))) this.#session = undefined;
     const members = this.#selectMembers(running);
     const orphans = this.sharedGroup ? selectOrphans(this.sharedGroup, running) : [];
     this.#unassignedOrphans = orphans.filter((info) => !members.has(info));
@@ -237,7 +242,7 @@ export class ProcessTree {
     for (const info of running) {
       if (info.pid === process.pid) continue;
       const marks = info.readMarks();
-      const isCertain = marks.includes(this.mark) || this.#isInCommand(info);
+      const isCertain = marks.includes(this.mark) || this.#isInCommand(info) || this.#isInSession(info);
       if (!isCertain && marks.includes(INDEPENDENT_MARK)) continue;
       candidates.push(info);
       if (isCertain || this.#known.has(info) || orphans.includes(info)) members.add(info);
@@ -247,6 +252,10 @@ export class ProcessTree {
       for (const child of candidates.filter(({ parent }) => parent === pid)) members.add(child);
     }
     return members;
+  }
+
+  #isInSession({ session }: ProcessInfo): boolean {
+    return session !== undefined && session === this.#session;
   }
 
   #isInCommand({ pid, group }: Pick<ProcessInfo, 'pid' | 'group'>): boolean {

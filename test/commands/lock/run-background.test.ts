@@ -1,6 +1,6 @@
 /** The processes that the command of `lock run` leaves running. */
 // @module-tag linux
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -40,6 +40,7 @@ describe('a background process', () => {
     ['in the group of the command', WORKER],
     ['without the variables of the command', `env -i ${WORKER}`],
     ['in a group of its own', `set -m; ${WORKER}`],
+    ['without those variables, in a group of its own', `set -m; env -i ${WORKER}`],
     ['that another one starts later', `(sleep 0.1; ${WORKER} &)`],
   ])('%s keeps the lock until it ends', async (_, worker) => {
     const { result, waits } = start(worker);
@@ -48,6 +49,18 @@ describe('a background process', () => {
     await rm(join(folder, 'running'));
     expect(await result).toMatchObject({ exitCode: 3, stderr: expect.not.stringContaining('Warning') as string });
     expect((await world.run('lock:inspect', [PATH, '--check'])).exitCode).toBe(0);
+  });
+
+  it.each(['sh', 'bash -m'])('that keeps handing over to another %s keeps the lock', async (shell) => {
+    await writeFile(join(folder, 'relay'), `if [ $1 -gt 0 ]; then ${shell} relay $(($1 - 1)) & else : >done; fi`);
+    const { result } = start('sh relay 500 >/dev/null 2>&1');
+    expect((await result).exitCode).toBe(3);
+    expect(await readdir(folder)).toContain('done');
+  });
+
+  it('that the command itself starts as setsid is reported', async () => {
+    const result = await world.run('lock:run', [PATH, '--', 'setsid', 'sh', '-c', `cd ${folder}; exec ${WORKER}`]);
+    expect(result.stderr).toContain('still running without the lock');
   });
 
   it('is stopped if the lock is lost', async () => {

@@ -323,6 +323,20 @@ describe('a lock that is lost', () => {
     });
   });
 
+  it('or about to be lost is announced to a background process with that signal, and not with SIGTERM', async () => {
+    const log = join(folder, 'signals');
+    const worker = `for name in HUP TERM; do trap "echo $name >${log}; exit" $name; done; while :; do sleep 0.02; done`;
+    let stderr = '';
+    void world.watchdog.waitForMessage('over').then(() => world.znodes.reconnect(ownSession()));
+    const running = world.run('lock:run', [PATH, '--on-suspend', 'HUP', '-c', `(${worker}) 2>/dev/null &`], {
+      onOutput: (output) => void (stderr = output.stderr),
+    });
+    await expect.poll(() => stderr, { timeout: 10_000 }).toContain('background process');
+    world.znodes.disconnect(ownSession());
+    await running;
+    expect(await readFile(log, 'utf8')).toBe('HUP\n');
+  });
+
   it('or about to be lost is announced to the command with the signal of --on-suspend', async () => {
     const ready = join(folder, 'heeding');
     const script = `exec 2>/dev/null; trap 'exit 11' USR1; touch ${ready}; while :; do sleep 0.02; done`;

@@ -1,5 +1,6 @@
 /** Runs a command in its own process group, or in the foreground of the terminal if there is one. */
 import { constants } from 'node:os';
+import { basename } from 'node:path';
 import { BackgroundProcesses, type BackgroundListener } from '../../../runtime/process/background-processes.js';
 import { isShutdownSignal } from '../../../runtime/process/forward-signals.js';
 import {
@@ -105,7 +106,10 @@ function startCommand({
     members: listMembers(),
     uncertain: tree.unassignedOrphans,
   }));
-  return withBackground(started, processes, background);
+  const work = withBackground(started, processes, background);
+  // As the leader of a group, setsid forks and exits, so all of the command's work runs as a daemon.
+  const mayDetach = hasOwnGroup && basename(command[0]) === 'setsid';
+  return mayDetach ? { ...work, leavesProcesses: () => started.leavesProcesses() } : work;
 }
 
 /** Extends a command's work to its background processes. */
@@ -132,7 +136,7 @@ function withBackground(
       return processes.wait({ onWait: (awaited) => onWait(awaited, isCancelled), onKill });
     },
     signal(name, options) {
-      if (isWaiting) return isShutdownSignal(name) ? stop() : processes.signal(name);
+      if (isWaiting) return options?.isForwarded && isShutdownSignal(name) ? stop() : processes.signal(name);
       received.add(name);
       return command.signal(name, options);
     },

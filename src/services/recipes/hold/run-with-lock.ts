@@ -102,7 +102,9 @@ function createWarningCallbacks(
     onKill: () => holder.warn(`Sent SIGKILL to what was left of ${workName}, because signals did not end it`),
     // Node resets ignored signals at its start, so zkd cannot tell whether it runs under nohup.
     onHangUp: () =>
-      holder.warn(`Received SIGHUP, which ${workName} also gets: to outlive a terminal, use setsid instead of nohup`),
+      holder.warn(
+        `Received SIGHUP, which ${workName} also gets: to outlive a terminal, start zkd with setsid, not nohup`,
+      ),
   };
 }
 
