@@ -54,6 +54,15 @@ async function hold() {
   return holder;
 }
 
+it.each(['worker:1', `--lock ${PATH} worker:1`])(
+  'under an outer lock, "%s" warns unless it has its own',
+  async (line) => {
+    const job = await start(line, { env: { ZKD_LOCK_PATH: '/outer', ZKD_LOCK_NODE: '/outer/lock-0000000001' } });
+    const { stderr } = await job.finish();
+    expect(stderr.includes('If "/outer" is lost')).toBe(!line.includes('--lock'));
+  },
+);
+
 it("a job gets docker's proxies, unless --env has the same name", async () => {
   world.engine.proxies = { variables: { NO_PROXY: 'configured', no_proxy: 'configured' } };
   const job = await start('--env NO_PROXY=own worker:1');

@@ -72,6 +72,8 @@ async function runUnderLock(job: Job, lock: NonNullable<JobRequest['lock']>, con
 
 async function runWithoutLock(job: Job, context: JobContext): Promise<number> {
   const { holder } = context;
+  const outerLock = holder.env['ZKD_LOCK_PATH'];
+  if (outerLock) holder.warn(`If "${outerLock}" is lost, zkd may not be able to stop ${describeJob(job)}: use --lock`);
   const work = new JobWork(job, context);
   try {
     const exitCode = await createAndRun(work, job, holder).finally(() => work.cleanUp());
