@@ -31,6 +31,8 @@ describe('the result of an earlier run', () => {
     'lock:run /job --result FILE --wait soon -- true',
     'lock:run /job --result=FILE --wait',
     'lock:run /job --unknown 5 --result FILE -- true',
+    'lock:run /job --wait --result FILE -- true',
+    'lock:run /job -E --result=FILE -- true',
     'lock:run /job --result FILE',
     'leader:run /job --result FILE',
     'config:exec --result FILE',

@@ -120,7 +120,8 @@ function translateFlag(spelling: Spelling, next: string | undefined, known: Know
     return alias && translateAlias(alias, attached, next);
   }
   if (attached !== undefined) return takesValue ? { words: [`${flag}=${attached}`], includesNext: false } : undefined;
-  if (takesValue && next !== undefined) return { words: [flag, next], includesNext: true };
+  const hasValue = next !== undefined && !known.own.has(next.replace(/=.*/s, ''));
+  if (takesValue && hasValue) return { words: [flag, next], includesNext: true };
   return { words: [flag], includesNext: false };
 }
 
