@@ -1,6 +1,7 @@
 /** Validates the user's TLS certificate, and describes it without its private key. Pure. */
 import { createHash, createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { ZkdError } from '../../../errors.js';
+import { findPemBlocks } from '../../../runtime/text/pem.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 
 /** The description of a certificate in the settings. The certificate and its key are in a file in the container. */
@@ -25,14 +26,12 @@ export interface PemFile {
   readonly text: string;
 }
 
-const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----(?:(?!-----BEGIN )[^])*?-----END \1-----/g;
-
 /**
  * Parses a certificate and its key, which may be in the same file. Throws `usage` for anything that HAProxy could not
  * use. The error messages never contain any part of the key.
  */
 export function parseCertificate(file: PemFile, keyFile: PemFile = file): Certificate {
-  const chain = findPemBlocks(file, /CERTIFICATE$/).map((pem) => parseX509(pem, file));
+  const chain = findPemBlocks(file.text, 'CERTIFICATE').map((pem) => parseX509(pem, file));
   if (chain.length === 0) {
     throw new ZkdError(
       'usage',
@@ -59,9 +58,6 @@ export function parseCertificate(file: PemFile, keyFile: PemFile = file): Certif
   };
 }
 
-const findPemBlocks = ({ text }: PemFile, kind: RegExp): string[] =>
-  [...text.matchAll(PEM_BLOCK)].flatMap(([block, label = '']) => (kind.test(label) ? [block] : []));
-
 function parseX509(pem: string, { path }: PemFile): X509Certificate {
   try {
     return new X509Certificate(pem);
@@ -71,7 +67,7 @@ function parseX509(pem: string, { path }: PemFile): X509Certificate {
 }
 
 function parsePrivateKey(file: PemFile): KeyObject {
-  const [pem] = findPemBlocks(file, /PRIVATE KEY$/);
+  const [pem] = findPemBlocks(file.text, 'PRIVATE KEY');
   if (pem === undefined) {
     throw new ZkdError(
       'usage',

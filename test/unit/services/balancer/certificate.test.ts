@@ -41,6 +41,11 @@ describe('a certificate', () => {
       [shop.certificate.replace(/.{9}\n-----END/, '\n-----END'), shop.key],
       'A certificate in cert.pem is',
     ],
+    [
+      'a chain with a truncated certificate',
+      [`${authority.certificate.slice(0, 200)}\n${shop.certificate}`, shop.key],
+      'A certificate in cert.pem is',
+    ],
     ['a damaged key', [shop.certificate, shop.key.replace(/\n.{9}/, '\n')], 'The private key in key.pem is damaged'],
   ])('is rejected for %s, without revealing the key', (_, [text = '', key], message) => {
     const secrets = [shop.key, authority.key].map((pem) => pem.split('\n')[1] ?? '');
