@@ -1,8 +1,10 @@
 /** Finds a user's command without `--` before oclif looks for `--help`, which may belong to that command. */
 import { findCommandFacts } from '../command-table/find.js';
 import { resolveFlagAliases } from '../hints/flag-aliases.js';
-import { acceptsBareCommand } from '../hints/table/scope.js';
+import { acceptsBareCommand, isCommand } from '../hints/table/scope.js';
 import type { FlagDefinitions } from './invocation.js';
+
+const requiresSeparator = isCommand('cluster drill', 'cluster exec', 'cluster run', 'config exec', 'znode watch');
 
 /** Returns the line with `--` before the user's command. `loadFlags` returns the flags of the command with a name. */
 export function separateUsersCommand(
@@ -11,7 +13,8 @@ export function separateUsersCommand(
 ): readonly string[] {
   const nameWords = findCommandFacts(line)?.nameWords ?? [];
   const command = nameWords.join(' ');
-  if (!acceptsBareCommand({ name: command, flags: [] })) return line;
+  const summary = { name: command, flags: [] };
+  if (!acceptsBareCommand(summary) && !requiresSeparator(summary)) return line;
   const end = line.includes('--') ? line.indexOf('--') : line.length;
   const call = { command, flags: loadFlags(nameWords), child: end < line.length ? line.slice(end + 1) : undefined };
   const { child, operands } = resolveFlagAliases(line.slice(nameWords.length, end), call);

@@ -1,7 +1,7 @@
 /** Rewrites the command lines that are another way to write a different command. Pure. */
 
 type Line = readonly string[];
-/** Gets the words after the command's name, and returns the new line if it applies. */
+/** Gets the words between the command's name and `--`, and returns the new line if it applies. */
 type Rewrite = (words: Line) => Line | undefined;
 
 const RECURSIVE_FLAGS = ['--recursive', '-R', '-r', '--recurse', '-recurse'];
@@ -17,12 +17,14 @@ const REWRITES: ReadonlyMap<string, Rewrite> = new Map([
 /** Returns the line that zkd runs for this one. Most lines stay as they are. */
 export function rewriteLine(line: Line): Line {
   const rewrite = REWRITES.get(line.slice(0, 2).join(' '));
-  return rewrite?.(line.slice(2)) ?? line;
+  const end = line.includes('--') ? line.indexOf('--') : line.length;
+  const rewritten = rewrite?.(line.slice(2, end));
+  return rewritten ? [...rewritten, ...line.slice(end)] : line;
 }
 
 function ifRecursive(...command: Line): Rewrite {
   return (words) => {
-    const others = words.filter((word) => !RECURSIVE_FLAGS.includes(word));
+    const others = words.filter((word, index) => !RECURSIVE_FLAGS.includes(word) || words[index - 1] === '--default');
     return others.length < words.length ? [...command, ...others] : undefined;
   };
 }

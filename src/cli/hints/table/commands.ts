@@ -40,15 +40,21 @@ const hasNoArgument: Condition = ([first = '-']) => first.startsWith('-');
 const hasNoTrailingSlash: Condition = (words) => !words.some((word) => /^\/.*\/$/.test(word));
 const hasExactPath: Condition = (words) => hasPath(words) && hasNoTrailingSlash(words);
 const startsWithFaultTarget: Condition = ([first = '']) => ['leader', 'follower'].includes(first);
-/** The short flags of grep mean something else in `znode find`. */
+/** The short flags of grep, its escaped operators and its character classes mean something else in `znode find`. */
 const startsWithPattern: Condition = (words) =>
-  /^[^-/]/.test(words[0] ?? '') && !words.some((word) => /^-\w/.test(word));
+  /^[^-/]/.test(words[0] ?? '') && !words.some((word) => /^-\w|\\[|(+?{<>]|\[\[:/.test(word));
 
 const hasAnyFlag =
   (...flags: string[]): Condition =>
   (words) =>
     words.some((word) => flags.includes(word.split('=', 1)[0] ?? ''));
 
+/** A second argument starts the user's command, which has flags of its own. */
+const listens: Condition = (words) => {
+  const operands = words.map((word, index) => !word.startsWith('-') && !words[index - 1]?.startsWith('-'));
+  const commandIndex = operands.indexOf(true, operands.indexOf(true) + 1);
+  return hasAnyFlag('-l', '--listen')(commandIndex === -1 ? words : words.slice(0, commandIndex));
+};
 const setsCount = hasAnyFlag('--replicas', '--size', '--observers');
 const setsImage = hasAnyFlag('--image');
 
@@ -173,7 +179,7 @@ export const COMMAND_ALIASES: readonly CommandAlias[] = [
   synonyms('exec', 'run', ['lock']),
   aliasesIn('lock')('acquire', 'lock run', (_, hasCommand = false) => hasCommand),
   synonyms('delete release rm unlock', 'break', ['lock']),
-  aliasesIn('', 'leader')('elect', 'leader watch', hasAnyFlag('-l', '--listen')),
+  aliasesIn('', 'leader')('elect', 'leader watch', listens),
   aliasesIn('', 'leader')('campaign elect', 'leader run'),
   synonyms('observe', 'watch', ['leader']),
   zkCliAlias('put', 'znode set --parents', hasPath),
