@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { expect, onTestFinished } from 'vitest';
 import { runInProcess } from './in-process.js';
 
-const RUN = fileURLToPath(new URL('../../bin/run.js', import.meta.url));
+export const RUN = fileURLToPath(new URL('../../bin/run.js', import.meta.url));
 
 export interface ZkdResult {
   readonly exitCode: number;

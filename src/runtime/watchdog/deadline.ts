@@ -11,6 +11,9 @@ export interface DeadlineRules {
   readonly graceMs: number;
 }
 
+/** Returns the rules for work that is stopped only if zkd exits. JSON cannot express an infinite time. */
+export const withoutDeadline = (graceMs: number): DeadlineRules => ({ validMs: Number.MAX_SAFE_INTEGER, graceMs });
+
 /** What to do now: let the work run, ask it to stop, or kill it. */
 export type DeadlineAction = 'run' | 'end' | 'kill';
 

@@ -3,13 +3,11 @@ import { waitUntil } from '../async/retry-until.js';
 import { ProcessTree } from '../process/process-tree.js';
 import { startChild, type ChildOptions, type StartedChild } from '../process/run-child.js';
 import { currentTimestamp } from '../timestamp.js';
-import type { DeadlineRules } from './deadline.js';
+import { withoutDeadline } from './deadline.js';
 import type { Watchdog } from './watchdog-client.js';
 
 /** The time between SIGTERM and SIGKILL. */
 export const STOP_GRACE_MS = 5000;
-/** Without a lock, the command has no deadline. JSON cannot express an infinite time. */
-const WITHOUT_DEADLINE: DeadlineRules = { validMs: Number.MAX_SAFE_INTEGER, graceMs: STOP_GRACE_MS };
 
 const POLL_INTERVAL_MS = 100;
 
@@ -30,7 +28,7 @@ export function startGuardedChild(options: GuardedChildOptions, watchdog: Watchd
   watchdog.send({
     kind: 'guard',
     target: { kind: 'process', hasOwnGroup, mark: tree.mark },
-    rules: WITHOUT_DEADLINE,
+    rules: withoutDeadline(STOP_GRACE_MS),
     proof: currentTimestamp(),
   });
   if (!hasOwnGroup) tree.recordSharedGroup();

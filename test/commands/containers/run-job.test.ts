@@ -54,14 +54,13 @@ async function hold() {
   return holder;
 }
 
-it.each(['worker:1', `--lock ${PATH} worker:1`])(
-  'under an outer lock, "%s" warns unless it has its own',
-  async (line) => {
-    const job = await start(line, { env: { ZKD_LOCK_PATH: '/outer', ZKD_LOCK_NODE: '/outer/lock-0000000001' } });
-    const { stderr } = await job.finish();
-    expect(stderr.includes('If "/outer" is lost')).toBe(!line.includes('--lock'));
-  },
-);
+it('a job under the lock of an outer command is killed at once with zkd', async () => {
+  const job = await start('worker:1', { env: { ZKD_LOCK_PATH: '/outer' } });
+  const { id } = world.engine.container(job.name);
+  expect(world.watchdog.messages).toMatchObject([{ kind: 'guard', target: { id }, rules: { graceMs: 0 } }]);
+  await job.finish();
+  expect(world.watchdog.messages.at(-1)).toEqual({ kind: 'over' });
+});
 
 it("a job gets docker's proxies, unless --env has the same name", async () => {
   world.engine.proxies = { variables: { NO_PROXY: 'configured', no_proxy: 'configured' } };

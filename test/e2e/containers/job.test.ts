@@ -8,7 +8,7 @@ import { execa } from 'execa';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ENGINE_SOCKET } from '../../support/machines/machine.js';
 import { docker, IMAGE, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
-import { resultOf, startZkd } from '../../support/zkd.js';
+import { resultOf, RUN, startZkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 let cluster: Cluster;
@@ -43,6 +43,16 @@ it('the watchdog of a killed zkd finds an engine whose socket has a relative pat
   await once(job.stdout, 'data');
   job.kill('SIGKILL');
   await job;
+  await expect.poll(listJobs, { timeout: 30_000, interval: 250 }).toBe('');
+});
+
+it('a job without a lock of its own is removed if the lock of an outer command is lost', async () => {
+  const target = ['--cluster', cluster.name];
+  const job = [process.execPath, RUN, 'containers', 'run', '--rm', ...target, IMAGE, 'sh', '-c', 'echo on; sleep 600'];
+  const outer = startZkd(['lock', 'run', '/locks/outer', ...target, '--', ...job]);
+  await once(outer.stdout, 'data');
+  await succeed(['lock', 'break', '/locks/outer', '--force', '--yes', ...target]);
+  expect((await outer).exitCode).toBe(8);
   await expect.poll(listJobs, { timeout: 30_000, interval: 250 }).toBe('');
 });
 

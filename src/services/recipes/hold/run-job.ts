@@ -3,6 +3,9 @@ import { chooseImage, previewImage } from '../../../engine/images/index.js';
 import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
 import type { ChangePlan } from '../../../runtime/change.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
+import { currentTimestamp } from '../../../runtime/timestamp.js';
+import { withoutDeadline } from '../../../runtime/watchdog/deadline.js';
+import type { Watchdog } from '../../../runtime/watchdog/watchdog-client.js';
 import { checkNetwork, imageRequest, type Job, type RunContext } from '../../registry/index.js';
 import type { HolderContext } from './holder-context.js';
 import { JobWork, type JobWorkContext } from './job-work.js';
@@ -72,11 +75,12 @@ async function runUnderLock(job: Job, lock: NonNullable<JobRequest['lock']>, con
 
 async function runWithoutLock(job: Job, context: JobContext): Promise<number> {
   const { holder } = context;
-  const outerLock = holder.env['ZKD_LOCK_PATH'];
-  if (outerLock) holder.warn(`If "${outerLock}" is lost, zkd may not be able to stop ${describeJob(job)}: use --lock`);
+  // If an outer command loses its lock, it kills this process, and the container must not outlive that.
+  const watchdog = holder.env['ZKD_LOCK_PATH'] ? await holder.startWatchdog() : undefined;
   const work = new JobWork(job, context);
   try {
-    const exitCode = await createAndRun(work, job, holder).finally(() => work.cleanUp());
+    const exitCode = await createAndRun(work, job, holder, watchdog).finally(() => work.cleanUp());
+    watchdog?.send({ kind: 'over' });
     await unlessAborted(work.printed, holder.interruption());
     return exitCode;
   } finally {
@@ -84,8 +88,10 @@ async function runWithoutLock(job: Job, context: JobContext): Promise<number> {
   }
 }
 
-async function createAndRun(work: JobWork, job: Job, holder: HolderContext): Promise<number> {
+async function createAndRun(work: JobWork, job: Job, holder: HolderContext, watchdog?: Watchdog): Promise<number> {
   await work.create();
+  const { target } = work;
+  if (target) watchdog?.send({ kind: 'guard', target, rules: withoutDeadline(0), proof: currentTimestamp() });
   holder.handOverSignals();
   const forwarder = new SignalForwarder({ onSignalDenied: () => undefined, onHangUp: () => undefined });
   try {
