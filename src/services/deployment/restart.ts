@@ -18,7 +18,7 @@ import {
   type RestartOrder,
 } from './restart-order.js';
 import { restartReplica, type RestartContext, type RestartedContainer } from './restart-replica.js';
-import { describeSkip, selectReplicas, withLeases, type Selection } from './select-replicas.js';
+import { describeSkip, ignoreRunningRollout, selectReplicas, withLeases, type Selection } from './select-replicas.js';
 import { setbackError } from './setback-error.js';
 
 export interface RestartResult {
@@ -44,7 +44,7 @@ export async function planRestart(
 ): Promise<ChangePlan<RestartResult>> {
   const agent = new Lazy<unknown>();
   const selection = await selectReplicas(name, context, () => agent.get(ensureAgent));
-  const planned = buildSchedule(selection, context);
+  const planned = buildSchedule(await ignoreRunningRollout(selection, context), context);
   await agent.get(ensureAgent);
   const needsAgent = await isAgentRunning(context);
   const { service, containers, skipped, drainedIds } = planned;

@@ -4,12 +4,20 @@ import { ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { inspectAll } from '../../servers/access/index.js';
-import { labelledService, OWNER_LABEL, readMarks, runUnderLease, viewEngine } from '../registry/index.js';
+import {
+  findLeaseHolder,
+  labelledService,
+  OWNER_LABEL,
+  readMarks,
+  runUnderLease,
+  serviceLeasePath,
+  viewEngine,
+} from '../registry/index.js';
 import { findReplicas, noReplicasError, UNKNOWN_OWNER, type SkippedReplica } from '../registry/replicas/index.js';
 import { findInstance, releaseAbandonedDrains } from '../serving/index.js';
 import type { DeploymentContext } from './context.js';
 import { leaseService } from './lease.js';
-import type { RestartFacts } from './restart-order.js';
+import { belongsToRollout, type RestartFacts } from './restart-order.js';
 
 export interface Selection {
   /** The name that the user has passed. */
@@ -68,6 +76,18 @@ export async function selectAll(names: readonly string[], context: DeploymentCon
   const selections: Selection[] = [];
   for (const name of names) selections.push(await selectReplicas(name, context));
   return selections;
+}
+
+/**
+ * Prepares a selection for the plan before the wait for the lease. A rollout that is still running will have finished
+ * by then, so its traces are no reason to skip a container, or to refuse.
+ */
+export async function ignoreRunningRollout(selection: Selection, context: DeploymentContext): Promise<Selection> {
+  const { service, containers, facts } = selection;
+  if (!containers.some((container) => belongsToRollout(container, facts))) return selection;
+  const { id: engineId } = await context.engine.identify();
+  const holder = await findLeaseHolder(context.session, serviceLeasePath(engineId, service));
+  return holder === undefined ? selection : { ...selection, facts: { containers: [], marks: new Set() } };
 }
 
 /** Returns each container once, because the user may name a service and one of its containers. */

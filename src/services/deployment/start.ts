@@ -7,7 +7,14 @@ import { adviseOnBrokenBalancers, BEING_REPLACED } from '../serving/index.js';
 import { actOnEach } from './act-on-each.js';
 import type { DeploymentContext } from './context.js';
 import { belongsToRollout, listLastingDrains, unfinishedRolloutError } from './restart-order.js';
-import { containersOf, describeSkip, selectAll, withLeases, type Selection } from './select-replicas.js';
+import {
+  containersOf,
+  describeSkip,
+  ignoreRunningRollout,
+  selectAll,
+  withLeases,
+  type Selection,
+} from './select-replicas.js';
 import { awaitReplica, needsStart, startContainer } from './start-replica.js';
 
 interface StartedContainer {
@@ -32,7 +39,9 @@ export async function planStart(
   names: readonly string[],
   context: DeploymentContext,
 ): Promise<ChangePlan<StartResult>> {
-  const planned = withoutRollouts(await selectAll(names, context), context);
+  const selections = await selectAll(names, context);
+  const expected = await Promise.all(selections.map((selection) => ignoreRunningRollout(selection, context)));
+  const planned = withoutRollouts(expected, context);
   const services = planned.map(({ service }) => service);
   for (const warning of await adviseOnBrokenBalancers(services, context)) context.observer.warn(warning);
   return {

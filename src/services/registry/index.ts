@@ -148,4 +148,4 @@ export {
   setMark,
 } from './records/marks.js';
 export { announceRestart, hasAnnouncedRestart, isRestartedOnPurpose } from './records/announced-restarts.js';
-export { acquireServiceLease, type ServiceWork } from './agent/service-lease.js';
+export { acquireServiceLease, serviceLeasePath, type ServiceWork } from './agent/service-lease.js';

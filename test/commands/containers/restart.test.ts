@@ -180,6 +180,21 @@ describe('containers restart with an agent', () => {
     expect(starts).toEqual([]);
   });
 
+  it.each(['restart', 'start'])('lets %s wait for a running rollout that is replacing the replica', async (verb) => {
+    const session = await openFakeSession(world.znodes);
+    const engineId = world.engine.identity.id;
+    const lease = { engineId, service: 'web', work: 'rollout' } as const;
+    await acquireServiceLease(session, lease, new AbortController().signal, () => undefined);
+    await setMark(session, engineId, `replaced-${world.engine.container('web-2').id}`, 'ephemeral');
+    await exit('web-2', 1);
+    const running = world.run(`containers:${verb} web-2`);
+    await new Promise((resolve) => setTimeout(resolve, 5000));
+    await session.close();
+    const { exitCode, stderr } = await running;
+    expect({ exitCode, starts }, stderr).toEqual({ exitCode: 0, starts: ['web-2'] });
+    expect(stderr).not.toContain('Skipped');
+  });
+
   it.each(['rollout', 'delivery'] as const)("waits while a %s has the service's lease", async (work) => {
     const session = await openFakeSession(world.znodes);
     const lease = { engineId: world.engine.identity.id, service: 'web', work };

@@ -9,6 +9,9 @@ export interface ServiceWork extends Pick<LeaseOptions, 'outageTimeoutMs'> {
   readonly work: 'rollout' | 'removal' | 'delivery';
 }
 
+export const serviceLeasePath = (engineId: string, service: string): string =>
+  `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`;
+
 /**
  * Waits for the lease, which ends with the session. Only a rollout has to wait for a delivery, because it copies the
  * delivered files.
@@ -19,8 +22,7 @@ export function acquireServiceLease(
   signal: AbortSignal,
   onWait: (holder: string) => void,
 ): Promise<LeaderLease> {
-  const path = `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`;
-  return acquireLease(session, path, signal, onWait, {
+  return acquireLease(session, serviceLeasePath(engineId, service), signal, onWait, {
     outageTimeoutMs,
     details: { work },
     sharesWith: (other) => work !== 'rollout' && other['work'] === 'delivery',
