@@ -6,6 +6,7 @@
  */
 import type { Engine } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import {
   findBalancerFailures,
@@ -98,8 +99,15 @@ class RollingDelivery {
   }
 
   /** Without a notification, a container that is already failing may not read the file for a long time. */
-  #isUnchecked({ condition }: Replica): boolean {
-    return this.#request.after.kind === 'nothing' && !isWorking(condition);
+  #isUnchecked(replica: Replica): boolean {
+    return this.#request.after.kind === 'nothing' && !isWorking(replica.condition) && !this.#isVictim(replica);
+  }
+
+  /** Whether this very content has made a container unhealthy, and the container has not recovered since. */
+  #isVictim({ container, condition }: Replica): boolean {
+    const { lastRejection, content } = this.#request;
+    const hasRejected = lastRejection?.container === container && lastRejection.version === content.version;
+    return hasRejected && lastRejection.kind === 'unhealthy' && condition === 'unhealthy';
   }
 
   async run(): Promise<void> {
@@ -139,7 +147,8 @@ class RollingDelivery {
     const rolledBack = working.filter(({ container }) => container === this.#request.lastRejection?.container);
     const hasReserve = this.#inService.length > this.#limit;
     const starting = hasReserve ? [] : working.filter(({ condition, isHeld }) => condition === 'starting' && !isHeld);
-    return [...new Set([...unfinished, ...rolledBack, ...starting])];
+    const victims = candidates.filter((replica) => this.#isVictim(replica));
+    return [...new Set([...victims, ...unfinished, ...rolledBack, ...starting])];
   }
 
   /** Selects the canaries for the case that no container is in service. Broken ones come last. */
@@ -163,7 +172,8 @@ class RollingDelivery {
       await this.#update(canary, true);
       if (canary.progress !== 'failed') continue;
       failed.push(canary);
-      if (this.#isRejected || !isBroken(canary.condition) || failedRollbackOf(canary.outcome.error)) break;
+      const mayBlameFile = !isBroken(canary.condition) || this.#isVictim(canary);
+      if (this.#isRejected || mayBlameFile || failedRollbackOf(canary.outcome.error)) break;
     }
     this.#request.signal.throwIfAborted();
     if (!this.#isVerified) return failed.length === 0;
@@ -236,6 +246,8 @@ class RollingDelivery {
     const startedAt = performance.now();
     replica.progress = 'in-flight';
     replica.outcome = await this.#deliver(replica, async (delivery) => {
+      // Without a notification, an unhealthy container would pass the check.
+      if (isCanary && delivery.after.kind === 'nothing' && this.#isVictim(replica)) throw notRecoveredError(replica);
       replica.received = await deliverIntoContainer(this.#engine, {
         ...delivery,
         isCanary,
@@ -340,4 +352,11 @@ class RollingDelivery {
 const uncheckedError = (event: string): ZkdError =>
   new ZkdError('failure', `${event} before any container was healthy with the new file`, {
     suggestions: ['If no container runs, the same command now delivers the file without a check'],
+  });
+
+const notRecoveredError = ({ container }: Replica): ZkdError =>
+  new ZkdError('failure', 'it has failed with this version of the file before, and is still unhealthy', {
+    suggestions: [
+      advice`Correct the value, or restart the container before you retry: ${cmd`docker restart ${container}`}`,
+    ],
   });

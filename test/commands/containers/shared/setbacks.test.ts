@@ -137,6 +137,22 @@ it('a delivery restarts no other replica if the failed one does not recover with
   expect(stderr).toContain('web-1 keeps the new file, because web-2 has not recovered');
 });
 
+it.each([SYNC, `${SYNC} --exec reload`])(
+  'repeating "%s" spares the others while the replica that has rejected the file is unhealthy',
+  async (line) => {
+    onSecondTurn = () => undefined;
+    const breakOnRed = setInterval(() => ALL.filter((name) => fileOf(name) === 'COLOR=red\n').map(failHealthCheck), 50);
+    onTestFinished(() => clearInterval(breakOnRed));
+    const run = async () => (await world.run(`${line} --health-timeout 3s`)).exitCode;
+    expect([await run(), await run(), await run()]).toEqual([9, 9, 9]);
+    expect([...failing]).toEqual(['web-1']);
+    expect(ALL.map(fileOf)).toEqual(ALL.map(() => 'COLOR=blue\n'));
+    clearInterval(breakOnRed);
+    failing.clear();
+    expect(await run()).toBe(0);
+  },
+);
+
 it('a replica that was already failing gets a file without a notification unchecked, and the status says so', async () => {
   failHealthCheck('web-3');
   onSecondTurn = () => undefined;
