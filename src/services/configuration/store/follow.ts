@@ -22,6 +22,8 @@ export interface FollowRequest extends KeyRange {
 const DEFAULT_SETTLE_MS = 100;
 const MAX_SETTLE_MS = 10_000;
 const ACCESS_CHECK_INTERVAL_MS = 2000;
+/** A server fires no watch for a node that the session may not read, so only a new read finds such a change. */
+const RESYNC_INTERVAL_MS = 5 * 60_000;
 
 /** Returns the maximum time to wait if changes never stop. */
 export const maxSettleMs = (settleMs: number): number => Math.max(MAX_SETTLE_MS, settleMs);
@@ -30,7 +32,8 @@ export const maxSettleMs = (settleMs: number): number => Math.max(MAX_SETTLE_MS,
  * Yields the configuration at the start, and again when a key was created or deleted or its value has changed. After a
  * change, it waits until the keys have been unchanged for `settleMs`, and starts over if they change during the read.
  * It waits no longer than {@link maxSettleMs}. Every configuration is consistent, as with `readConfiguration`. It sends
- * no requests while nothing changes, except to check whether an unreadable key has become readable.
+ * no requests while nothing changes, except to check whether an unreadable key has become readable, and to read all
+ * keys again every five minutes.
  *
  * Survives lost connections and sessions of any duration; the next configuration includes what changed meanwhile.
  * Rejects with the signal's reason, with `zookeeper-unavailable` if ZooKeeper cannot be reached at the start, and with
@@ -144,7 +147,8 @@ class ConfigurationWatcher {
         const current = { ...context, onDenied, signal: AbortSignal.any([signal, outdated.signal]) };
         const following = follow(watchTree({ path: root, recursive: true, shouldWatch }, current), onNode);
         try {
-          await Promise.race([following, this.#waitForAccess(current.signal)]);
+          const resync = systemClock.sleep(RESYNC_INTERVAL_MS, current.signal);
+          await Promise.race([following, resync, this.#waitForAccess(current.signal)]);
         } finally {
           outdated.abort();
           await Promise.allSettled([following]);

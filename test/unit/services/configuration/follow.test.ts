@@ -9,7 +9,7 @@ import { createConfigurationWorld, ROOT, textOf } from '../../../support/worlds/
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 
-useQuickTime();
+useQuickTime({ maxJumpMs: 100 });
 
 const controllers: AbortController[] = [];
 afterEach(() => {
@@ -186,6 +186,18 @@ describe('following the configuration', () => {
     server.put('/config/app/a', { data: '2' });
     expect(await next(following)).toEqual({ 'app/a': '2' });
     expect(sessions.filter(({ state }) => state !== 'closed')).toHaveLength(2);
+  });
+
+  it('yields a value that another client has written while the key was unreadable', async () => {
+    const { server, open, follow, next } = await createFollower();
+    server.put('/config/app/a', { data: '1' });
+    const following = follow();
+    await next(following);
+    const administrator = await open();
+    await administrator.setAcl('/config/app/a', [{ scheme: 'world', id: 'anyone', permissions: ['admin'] }]);
+    server.put('/config/app/a', { data: '2' });
+    await administrator.setAcl('/config/app/a', OPEN_ACL);
+    expect(await next(following)).toEqual({ 'app/a': '2' });
   });
 
   it('opens another session if the first one is lost before all watches are set', async () => {
