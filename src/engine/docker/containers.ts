@@ -2,6 +2,7 @@
  * Converts the containers in a Docker engine's list and inspect responses to zkd's types (Docker Engine API 1.41).
  * Pure. The types for the JSON are defined here, and every field that some engine version omits is optional.
  */
+import { posix } from 'node:path';
 import { reasonOf } from './errors.js';
 import { CONTAINER_STATES } from '../containers.js';
 import type {
@@ -140,7 +141,7 @@ function listTmpfsMounts({ HostConfig: host, Mounts: mounts }: InspectedContaine
 /** The engine reports the subpath of a volume only with the requested mounts. */
 function listMountSources({ HostConfig: host, Mounts: mounts }: InspectedContainer): Record<string, string> {
   const entries = (mounts ?? []).map(({ Destination, Name, Source }): [string, string] => {
-    const requested = host.Mounts?.find(({ Target }) => Target === Destination);
+    const requested = host.Mounts?.find(({ Target }) => posix.resolve('/', Target) === Destination);
     return [Destination, [Name || Source, requested?.VolumeOptions?.Subpath].filter(Boolean).join('/')];
   });
   return Object.fromEntries(entries.filter(([, source]) => source !== ''));

@@ -263,3 +263,9 @@ describe('other resources', () => {
     expect(toNetworkBody({ name: 'n' })).not.toHaveProperty('IPAM');
   });
 });
+
+it.each(['/data', '/data/'])('the source of a volume at %s has its subpath', (Target) => {
+  const HostConfig = { Mounts: [{ Target, VolumeOptions: { Subpath: 'zk1' } }] };
+  const Mounts = [{ Type: 'volume', Name: 'shared', Destination: '/data' }];
+  expect(toContainerDetails({ ...INSPECTED, HostConfig, Mounts }).mountSources).toEqual({ '/data': 'shared/zk1' });
+});
