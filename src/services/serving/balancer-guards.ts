@@ -5,7 +5,6 @@
 import {
   describeRegistry,
   findBalancers,
-  findRegistryBalancers,
   readServerState,
   removalCommand,
   selectFailing,
@@ -18,7 +17,14 @@ import { hasAddress, isInstanceOf, listRegistrations, nextName } from '../regist
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
 import { isGone } from './container-exits.js';
-import { endpointsOf, findInstance, findServingBalancers, type ServingContext, type Instance } from './instance.js';
+import {
+  endpointsOf,
+  findInstance,
+  findOwnBalancers,
+  findServingBalancers,
+  type ServingContext,
+  type Instance,
+} from './instance.js';
 
 type Served = Pick<Instance, 'container' | 'registrations'>;
 
@@ -34,20 +40,21 @@ export async function findBalancerFailures(
 ): Promise<Map<string, string>> {
   const { engine, session, root } = context;
   const failures = new Map<string, string>();
-  const balancers = containers.length === 0 ? [] : await findServingBalancers(context);
-  if (balancers.length === 0) return failures;
+  const onEngine = containers.length === 0 ? [] : await findBalancers(engine);
+  if (onEngine.length === 0) return failures;
   const listed = await listRegistrations(session, { root }, Promise.resolve(undefined));
   const addressed = listed.registrations.filter(hasAddress);
-  for (const balancer of balancers) {
-    const { service } = balancer.creation;
-    const servers = containers.flatMap((container) => {
+  const listServers = (service: string) =>
+    containers.flatMap((container) => {
       const registrations = addressed.filter(
         (record) => record.service === service && record.container?.id === container.id,
       );
       if (registrations.length === 0 && !isInstanceOf(container, service)) return [];
       return { id: container.id, endpoints: endpointsOf({ container, registrations }) };
     });
-    if (servers.length === 0) continue;
+  const services = onEngine.map(({ creation }) => creation.service).filter((name) => listServers(name).length > 0);
+  for (const balancer of await findServingBalancers(services, context)) {
+    const servers = listServers(balancer.creation.service);
     const failing = await selectFailing(engine, balancer, servers).catch(
       ignoreError('A balancer that has just stopped checks nothing', { only: isGone, fallback: [] }),
     );
@@ -66,12 +73,12 @@ async function findRunningBalancers(engine: Engine, { services }: Instance): Pro
  * container too, although a rollout cannot update them.
  */
 export async function findInheritedBalancers(next: Instance, context: ServingContext): Promise<Balancer[]> {
-  const { engine, session, root } = context;
+  const { engine } = context;
   const replaced = next.view.containers.find(({ name }) => nextName(name) === next.container.name);
   const container = replaced && (await engine.findContainer(replaced.id));
   if (!container) return [];
-  const followers = await findRegistryBalancers(session, engine, context);
-  const ownNames = followers.filter(({ creation }) => creation.registry.root === root).map(({ name }) => name);
+  const own = await findOwnBalancers(next.services, context);
+  const ownNames = own.map(({ name }) => name);
   const running = await findRunningBalancers(engine, next);
   const others = running.filter(({ name }) => !ownNames.includes(name));
   const states = await readStates(engine, others, { container, registrations: [] });
@@ -88,10 +95,8 @@ export function adviseOnInherited(balancer: Balancer): Suggestion {
 
 /** Returns how to repair each balancer of these services that is not running or has lost its network. */
 export async function adviseOnBrokenBalancers(services: readonly string[], context: ServingContext): Promise<Advice[]> {
-  const { engine, session, root } = context;
-  const followers = await findRegistryBalancers(session, engine, context);
-  return followers.flatMap(({ name, container, creation: { service, network, registry } }) => {
-    if (registry.root !== root || !services.includes(service)) return [];
+  const balancers = await findOwnBalancers(services, context);
+  return balancers.flatMap(({ name, container, creation: { service, network } }) => {
     const repair = cmd`zkd lb up ${service} --name ${name}`;
     if (container.state !== 'running')
       return [

@@ -1,5 +1,6 @@
 /** Looks up one container in the registry and in the balancers of its engine. */
 import {
+  findBalancers,
   findRegistryBalancers,
   planSyncAll,
   readServerState,
@@ -106,10 +107,22 @@ export async function readVisibleMarks({ engine, session }: ServingContext): Pro
 const isServing = ({ container, creation }: Balancer): boolean =>
   container.state === 'running' && (container.networks.length > 0 || !hasLostNetwork(container, creation.network));
 
-/** Finds the running balancers of this engine that follow the selected registry and root. */
-export async function findServingBalancers(context: ServingContext): Promise<Balancer[]> {
-  const followers = await findRegistryBalancers(context.session, context.engine, context);
-  return followers.filter((balancer) => isServing(balancer) && balancer.creation.registry.root === context.root);
+/** Finds the balancers of these services on this engine that follow the selected registry and root. */
+export async function findOwnBalancers(services: readonly string[], context: ServingContext): Promise<Balancer[]> {
+  const { engine, session, root } = context;
+  const isSelected = ({ creation }: Balancer): boolean =>
+    services.includes(creation.service) && creation.registry.root === root;
+  const onEngine = await findBalancers(engine);
+  // Their owners are found with the registry's id, which a user without balancers may not be allowed to read.
+  if (!onEngine.some(isSelected)) return [];
+  const followers = await findRegistryBalancers(session, engine, context);
+  return followers.filter(isSelected);
+}
+
+/** Works like {@link findOwnBalancers}, but finds only those that run. */
+export async function findServingBalancers(services: readonly string[], context: ServingContext): Promise<Balancer[]> {
+  const balancers = await findOwnBalancers(services, context);
+  return balancers.filter(isServing);
 }
 
 /** Queries the running balancers of the instance's services once. */
@@ -144,8 +157,7 @@ export async function createBalancerQuery(
   const { engine, session } = context;
   const { services } = instance;
   const serving = { id: instance.container.id, endpoints: endpointsOf(instance) };
-  const allBalancers = await findServingBalancers(context);
-  const balancers = allBalancers.filter(({ creation }) => services.includes(creation.service));
+  const balancers = await findServingBalancers(services, context);
   let dueAt = performance.now() + AGENT_GRACE_MS;
   return async () => {
     const states = await Promise.all(balancers.map((balancer) => readServerState(engine, balancer, serving)));

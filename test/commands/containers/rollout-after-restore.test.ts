@@ -1,5 +1,6 @@
 /** Tests that rollouts keep delivered files and balancers working, also after a restore has changed `/zkd`. */
 import { beforeEach, describe, expect, it } from 'vitest';
+import { digestId, parseAcl } from '../../../src/zookeeper/index.js';
 import { runCommand } from '../../support/run-command.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 import { createBalancerWorld, type BalancerWorld } from '../../support/worlds/balancer-world.js';
@@ -88,6 +89,16 @@ describe('a delivered file', () => {
     await sync('web', '--service', 'web', '--path', '/app.env', '--mode', '0600');
     await succeed('containers:rollout', ...ROLLOUT, '--user', '1000');
     expect(world.container('web-1').files.get('/app.env')).toMatchObject({ mode: 0o600, uid: 1000 });
+  });
+
+  it("needs no access to the registry's id if only another service has a balancer", async () => {
+    await succeed('lb:up', 'other', '--network', 'app');
+    const data = world.znodes.text('/zkd/registry');
+    world.znodes.remove('/zkd/registry');
+    world.znodes.put('/zkd/registry', { data, acl: parseAcl(`digest:${digestId('ops:pw')}:cdrwa`) });
+    await deliver('blue');
+    await sync('--service', 'web', '--restart');
+    await succeed('containers:rollout', ...ROLLOUT);
   });
 
   it('is replaced by the newer one that a stopped replica has missed', async () => {
