@@ -23,6 +23,7 @@ export {
   type LookupContext,
 } from './delivery/earlier-deliveries.js';
 export { SealedFile } from './delivery/sealed-file.js';
+export { passOnSharedFiles, rejectContestedFiles, takeBackSharedFiles } from './delivery/shared-files.js';
 export { readStoredDeliveries } from './delivery/stored-deliveries.js';
 export { failedRollbackOf, type FailedDeliveryRollback } from './delivery/rollback.js';
 export { parseFilePath, parseTarget, type NamedTarget, type TargetSelector } from './delivery/delivery-targets.js';

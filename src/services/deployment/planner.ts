@@ -1,4 +1,5 @@
 /** Collects the steps of a rollout, container by container. */
+import { listPassedVolumes } from '../../cluster/index.js';
 import { isUp, type ContainerDetails } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -34,9 +35,6 @@ export interface Slot extends Replica {
 /** Returns whether a rollout was killed while it added this container, which may then have no networks or files. */
 const isPartiallyAdded = ({ container, next }: Slot): boolean =>
   !next && container.state === 'created' && container.labels[REPLACES_LABEL] === container.name;
-
-const isUpToDate = ({ revision, hasOutdatedAccess }: Replica, desired: Revision): boolean =>
-  !hasOutdatedAccess && isSameRevision(revision, desired);
 
 export class Planner {
   readonly steps: Step[] = [];
@@ -81,15 +79,21 @@ export class Planner {
     if (next) return this.#resume(old, next, desired);
     const skipReason = this.#findSkipReason(old, desired);
     if (skipReason === undefined) return this.#converge(old, desired);
-    if (!isUpToDate(slot, desired) || !isUp(container))
+    if (!this.#isUpToDate(slot, desired) || !isUp(container))
       this.warnings.push(`${name} ${skipReason}, so it keeps its image and settings`);
+  }
+
+  #isUpToDate({ container, revision, hasOutdatedAccess }: Replica, desired: Revision): boolean {
+    // A volume that was passed on may hide the files of the container's image.
+    if (this.#request.renewsVolumes === true && listPassedVolumes(container).length > 0) return false;
+    return !hasOutdatedAccess && isSameRevision(revision, desired);
   }
 
   /** Plans to finish or to revert the replacement of a killed rollout, and then to bring the container up to date. */
   async #resume(old: Replica, next: Replica, desired: Revision): Promise<void> {
     const { id, name } = old.container;
     const isRestorable = this.#marks.has(`replaced-${id}`);
-    const isNextDesired = next.condition.kind !== 'failed' && isUpToDate(next, desired);
+    const isNextDesired = next.condition.kind !== 'failed' && this.#isUpToDate(next, desired);
     if (isNextDesired && next.container.state === 'running') return this.#replace(old, desired, next.container.id);
     if (next.condition.kind === 'serving' && isOutOfOrder(old.condition) && !isRestorable) {
       // Only the new container serves requests, so it has to stay until it has been replaced in turn.
@@ -98,7 +102,7 @@ export class Planner {
     }
     this.steps.push(this.replacements.planRevert(old.container, next.container));
     if (!isRestorable) return this.#converge(old, desired);
-    if (!isUpToDate(old, desired)) return this.#replace(old, desired);
+    if (!this.#isUpToDate(old, desired)) return this.#replace(old, desired);
     this.#addStart(name, this.replacements.planWait(old.container, desired));
   }
 
@@ -106,7 +110,7 @@ export class Planner {
   async #converge(old: Replica, desired: Revision): Promise<void> {
     const { container, condition } = old;
     const { id, name } = container;
-    if (!isUpToDate(old, desired)) return this.#replace(old, desired);
+    if (!this.#isUpToDate(old, desired)) return this.#replace(old, desired);
     if (this.#marks.has(`replaced-${id}`)) {
       this.#addStart(name, this.replacements.planRestore(container, desired));
     } else if (condition.kind === 'pending') {

@@ -1,6 +1,11 @@
 /** Replaces one container of a service. The new one is called `NAME.next` until the old one is gone. */
 import { APP_LABEL } from '../../cluster/index.js';
-import { moveDeliveryRecords } from '../configuration/index.js';
+import {
+  moveDeliveryRecords,
+  passOnSharedFiles,
+  rejectContestedFiles,
+  takeBackSharedFiles,
+} from '../configuration/index.js';
 import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import {
@@ -121,6 +126,9 @@ async function handOver(replacement: Replacement, id: string, context: Deploymen
   const { old, spec, runningNextId, order, stopTimeoutMs, verify } = replacement;
   const [oldInstance, next] = await Promise.all([findInstance(old.id, context), findInstance(id, context)]);
   if (runningNextId === undefined) await copyNetworksAndFiles(oldInstance, next.container, spec, context);
+  const ids = { oldId: old.id, nextId: id };
+  const keepsOld = order === 'start-first';
+  await rejectContestedFiles(context.engine, ids, keepsOld);
   if (order === 'stop-first') {
     await rejectExcluded(old, next.container, context);
     replacement.announceStop();
@@ -128,8 +136,10 @@ async function handOver(replacement: Replacement, id: string, context: Deploymen
       effectiveHealth(oldInstance.container) === null && (await acceptsConnections(oldInstance));
     await drainAndStop(old.id, stopTimeoutMs, context);
     context.signal.throwIfAborted();
+    await passOnSharedFiles(context.engine, ids, keepsOld);
     await startAndWait(next, async () => acceptedConnections, context);
   } else {
+    await passOnSharedFiles(context.engine, ids, keepsOld);
     await startAndWait(next, () => acceptsConnections(oldInstance), context);
     await verify(next.container);
     // With a weight of 0, the user has asked to take the service out of its balancers.
@@ -214,6 +224,7 @@ export async function revertReplacement(
   const restored = await restoreOldContainer(old, context);
   if (restored) await awaitRestored(restored);
   await drainAndStop(nextId, stopTimeoutMs, context);
+  await takeBackSharedFiles(context.engine, { oldId: old.id, nextId });
   await removeNewContainer(old, nextId, context);
 }
 
@@ -224,6 +235,7 @@ async function revertStopFirst(
   context: DeploymentContext,
 ): Promise<Instance | undefined> {
   await drainAndStop(nextId, stopTimeoutMs, context);
+  await takeBackSharedFiles(context.engine, { oldId: old.id, nextId });
   const restored = await restoreOldContainer(old, context);
   await removeNewContainer(old, nextId, context);
   return restored;

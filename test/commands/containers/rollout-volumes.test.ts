@@ -28,6 +28,17 @@ function write({ files }: FakeContainer, content: string, modifiedAtMs?: number)
   files.put({ path: ORDERS, content, mode: 0o644, uid: 0, gid: 0 }, modifiedAtMs);
 }
 
+/** A delivery waits for a new health check of each replica. */
+async function deliver(flags: string): Promise<void> {
+  world.znodes.put('/config/web/color', { data: 'blue' });
+  const argv = `web --service web --connect ${CONNECT} ${flags}`.split(' ');
+  const checks = setInterval(() => {
+    for (const name of ['web-1', 'web-2']) world.engine.setHealth(name, 'healthy');
+  }, 500);
+  await runCommand('config:sync', argv, { ...createWorld(), engine: world.engine, znodes: world.znodes });
+  clearInterval(checks);
+}
+
 beforeEach(async () => {
   world = await createRegistryWorld();
   hadTwoWriters = false;
@@ -85,6 +96,15 @@ describe('an anonymous volume with data', () => {
     expect(await listVolumes()).toContain(volume);
   });
 
+  it('is left once with --renew-anon-volumes after it was passed on, although the settings stay', async () => {
+    await rollout('--image db:2');
+    await rollout('--image db:2 --renew-anon-volumes');
+    expect([read('web-1'), read('web-2', '/data/seed')]).toEqual([undefined, 'two']);
+    expect((await rollout('--image db:2 --renew-anon-volumes')).document['plan']).toEqual([]);
+    await rollout('--undo');
+    expect(read('web-1', '/data/seed')).toBe('one');
+  });
+
   it('is left with a warning if --volume replaces it', async () => {
     const { stderr } = await world.run('rollout', ['web', '--volume', 'web-data:/data']);
     expect(stderr).toContain('do not get the files in /data');
@@ -105,13 +125,7 @@ describe('an anonymous volume with only the files of the image', () => {
   });
 
   it('has no data after config sync has delivered a file to it', async () => {
-    world.znodes.put('/config/web/color', { data: 'blue' });
-    const argv = ['web', '--service', 'web', '--path', '/data/app.env', '--connect', CONNECT];
-    const checks = setInterval(() => {
-      for (const name of ['web-1', 'web-2']) world.engine.setHealth(name, 'healthy');
-    }, 500);
-    await runCommand('config:sync', argv, { ...createWorld(), engine: world.engine, znodes: world.znodes });
-    clearInterval(checks);
+    await deliver('--path /data/app.env');
     const { document } = await rollout('--image db:2');
     expect([document['plan'], read('web-1', '/data/app.env')]).toEqual([
       ['replace web-1', 'replace web-2'],
@@ -138,5 +152,55 @@ describe('an anonymous volume with only the files of the image', () => {
     expect(await rollout(remedy)).toMatchObject({ exitCode: 0 });
     await rollout('--env A=1');
     expect([read('web-1'), hadTwoWriters]).toEqual(['saved', false]);
+  });
+});
+
+describe('a private delivered file', () => {
+  const FILE = '/data/app.env';
+  const listOwners = () => ['web-1', 'web-2'].map((name) => world.engine.container(name).files.get(FILE)?.uid);
+
+  async function prepare(settings: string): Promise<void> {
+    await rollout(settings);
+    for (const name of ['web-1', 'web-2']) write(world.engine.container(name), name);
+    await deliver(`--path ${FILE} --mode 0600`);
+  }
+
+  it('in a volume that is passed on goes to the new user, after the old container has stopped', async () => {
+    await prepare('--user 1000');
+    const ownersAtStop: unknown[] = [];
+    world.engine.onStop = ({ files }) => {
+      ownersAtStop.push(files.get(FILE)?.uid);
+      return 0;
+    };
+    expect(await rollout('--user 2000')).toMatchObject({ exitCode: 0 });
+    expect({ ownersAtStop, owners: listOwners() }).toEqual({ ownersAtStop: [1000, 1000], owners: [2000, 2000] });
+  });
+
+  it.each([
+    ['--user 1000', 1000],
+    ['--volume shared:/data', 0],
+  ])('of a service with %s returns to the old user if the new container fails', async (settings, uid) => {
+    await prepare(settings);
+    expect(await rollout('--user 2000 --env A=broken')).toMatchObject({ exitCode: 10 });
+    expect(listOwners()).toEqual([uid, uid]);
+  });
+
+  it.each(['start-first', 'stop-first'])('that two users would need at once makes %s refuse', async (order) => {
+    await prepare('--user 1000 --volume shared:/data');
+    const { id } = world.engine.container('web-1');
+    const { exitCode, document } = await rollout(`--user 2000 --order ${order}`);
+    expect([exitCode, JSON.stringify(document)]).toEqual([12, expect.stringContaining('--owner')]);
+    expect([listOwners(), world.engine.container('web-1')]).toMatchObject([[1000, 1000], { id, state: 'running' }]);
+    await deliver(`--path ${FILE} --mode 0640 --owner 1000:50`);
+    expect(await rollout(`--user 2000:50 --order ${order}`)).toMatchObject({ exitCode: 0 });
+  });
+
+  it.each([
+    ['0', '2000', 2000],
+    ['1000', '0', 1000],
+  ])('in a shared volume stays readable from user %s to %s, because root reads any file', async (from, to, uid) => {
+    await prepare(`--user ${from} --volume shared:/data`);
+    expect(await rollout(`--user ${to}`)).toMatchObject({ exitCode: 0 });
+    expect(listOwners()).toEqual([uid, uid]);
   });
 });

@@ -6,6 +6,7 @@ import type { ContainerDelivery, Ownership } from './container-delivery.js';
 type Account = Pick<Ownership, 'uid' | 'gid'>;
 type ContainerRef = Pick<ContainerDetails, 'id' | 'user'>;
 
+const READABLE_BY_GROUP = 0o040;
 const READABLE_BY_OTHERS = 0o004;
 
 /**
@@ -41,6 +42,14 @@ export async function findOwnerOfCopy(engine: Engine, file: Ownership, fromId: s
     }),
   );
   return to && from?.uid === file.uid && to.uid !== file.uid ? to : unchanged;
+}
+
+/** Returns whether the container's user may read a file. Of that user's groups, only the primary one counts. */
+export async function canRead(engine: Engine, container: ContainerRef, file: Ownership): Promise<boolean> {
+  if (file.mode & READABLE_BY_OTHERS) return true;
+  const account = await findAccount(engine, container);
+  if (account?.uid === 0 || account?.uid === file.uid) return true;
+  return account?.gid === file.gid && (file.mode & READABLE_BY_GROUP) !== 0;
 }
 
 const isNumber = (text: string): boolean => /^\d+$/.test(text);

@@ -173,7 +173,7 @@ async function copyFile(
   const [source, existing] = await Promise.all([readWithBackup(engine, fromId, path), engine.readEntry(toId, path)]);
   const file = source.backup ?? source.current;
   if (!file) return false;
-  // The file may be in a volume that both containers share.
+  // The file may be in a volume that both containers share. `passOnSharedFiles` then changes its owner.
   if (isSameFile(existing, source.current)) return true;
   const folders = await findMissingFolders(engine, fromId, toId, posix.dirname(path));
   const owner = keepsOwner ? {} : await findOwnerOfCopy(engine, file, fromId, toId);
