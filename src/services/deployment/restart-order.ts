@@ -1,7 +1,8 @@
 /** Decides which containers `containers restart` restarts, and in which order. Pure. */
+import { isDeepStrictEqual } from 'node:util';
 import { isUp, type ContainerDetails, type ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { isDrained, restartedContainerOf, type Marks } from '../registry/index.js';
+import { isDrained, labelledService, restartedContainerOf, type Marks } from '../registry/index.js';
 import type { SkippedReplica } from '../registry/replicas/index.js';
 import { adviseOnRollout, BEING_REPLACED, classifyReplica, isBeingReplaced } from '../serving/index.js';
 import { finalName } from './replace.js';
@@ -18,6 +19,9 @@ export interface RestartOrder {
   /** The containers that stay drained afterwards, by id. */
   readonly drainedIds: ReadonlySet<string>;
 }
+
+const LIKELY_JOB =
+  'it may be a failed job, because no running replica has its command. To start it, pass its name instead of the service';
 
 export const verbOf = ({ state }: ContainerDetails): 'start' | 'restart' => (state === 'exited' ? 'start' : 'restart');
 
@@ -58,6 +62,15 @@ export function findSkipCause(container: ContainerDetails, facts: RestartFacts):
   }
 }
 
+const commandOf = ({ entrypoint = [], command }: ContainerDetails): string[] => [...entrypoint, ...command];
+
+/** A one-off job, such as a migration, often has the variables and the image of its service, but not its command. */
+function isLikelyJob(container: ContainerDetails, replicas: readonly ContainerDetails[]): boolean {
+  if (isUp(container) || labelledService(container.labels) !== undefined) return false;
+  const running = replicas.filter(isUp);
+  return running.length > 0 && !running.some((other) => isDeepStrictEqual(commandOf(other), commandOf(container)));
+}
+
 /** Puts the containers that serve requests last, so that they are touched only after the others have worked. */
 export function orderRestarts(replicas: readonly ContainerDetails[], facts: RestartFacts): RestartOrder {
   const drainedIds = new Set(listLastingDrains(replicas, facts.marks));
@@ -65,9 +78,11 @@ export function orderRestarts(replicas: readonly ContainerDetails[], facts: Rest
     if (container.state !== 'running') return 0;
     return classifyReplica(container).kind !== 'ready' || drainedIds.has(container.id) ? 1 : 2;
   };
-  const selected = replicas.filter((container) => findSkipCause(container, facts) === undefined);
+  const findCause = (container: ContainerDetails): string | undefined =>
+    findSkipCause(container, facts) ?? (isLikelyJob(container, replicas) ? LIKELY_JOB : undefined);
+  const selected = replicas.filter((container) => findCause(container) === undefined);
   const skipped = replicas.flatMap((container) => {
-    const cause = findSkipCause(container, facts);
+    const cause = findCause(container);
     return cause === undefined ? [] : [{ container: container.name, cause }];
   });
   return {

@@ -45,3 +45,19 @@ it.each([
   expect(await world.listUsable()).toEqual(['extra', 'web-1']);
   expect(engine.container('job').state, 'a job without a port is no replica').toBe('exited');
 });
+
+it('a failed job with the variable and the port of a service is started again only by its own name', async () => {
+  const world = await createReplicaWorld(1);
+  const { engine } = world;
+  const ports = [{ containerPort: 80, hostAddress: '127.0.0.1', hostPort: 8099 }];
+  const settings = { image: 'web:1', network: 'zkd-zk', ports, env: { SERVICE_NAME: 'web' } };
+  await engine.startContainer(await engine.createContainer({ name: 'job', command: ['migrate'], ...settings }));
+  engine.exit('job', 1);
+  await world.keepRegistered(1);
+
+  const { stdout } = await world.succeed('containers:restart web --json');
+  expect(JSON.parse(stdout)).toMatchObject({ containers: [{ name: 'web-1' }], skipped: [{ container: 'job' }] });
+  expect(engine.container('job').state).toBe('exited');
+  await world.succeed('containers:restart job');
+  expect(engine.container('job').state).toBe('running');
+});
