@@ -220,8 +220,12 @@ describe('the message after a failure', () => {
   });
 });
 
-it('a named job may finish after it has received its file, and is not started again', async () => {
+it.each([
+  ['without a file', []],
+  ['with a placeholder', ['web-1', 'web-2']],
+])('a named job %s may finish after it has received its file, and is not started again', async (_, names) => {
   const { engine } = world;
+  for (const name of names) engine.container(name).files.put({ path: PATH, content: '', mode: 0o644, uid: 0, gid: 0 });
   const writeFiles = engine.writeFiles.bind(engine);
   engine.writeFiles = async (id, files) => {
     await writeFiles(id, files);

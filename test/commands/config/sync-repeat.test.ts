@@ -41,6 +41,19 @@ async function refuse(line: string, path: string): Promise<string> {
 /** Leaves only what 0.11.0 has stored. */
 function removeStore(): void {
   for (const name of NAMES) world.engine.container(name).files.delete(STORE);
+  downgradeRecords();
+}
+
+/** Removes the field that 0.11.0 does not write. */
+function downgradeRecords(): void {
+  const { identity: engine } = world.engine;
+  const files = NAMES.flatMap((container) => ['/a.conf', '/a.json'].map((path) => ({ engine, container, path })));
+  for (const path of files.map(recordPath)) {
+    const text = world.znodes.text(path);
+    if (text === undefined) continue;
+    const record = JSON.parse(text) as { applied: object };
+    world.znodes.put(path, { data: JSON.stringify({ ...record, applied: { ...record.applied, format: undefined } }) });
+  }
 }
 
 describe('a delivery without --format', () => {
@@ -70,6 +83,27 @@ describe('a delivery without --format', () => {
       expect(fileOf('web-1', '/a.json')).toBe('COLOR=red\n');
     },
   );
+
+  it.each([
+    ['--target web-1:/a.conf', () => undefined],
+    ['--target web-1:/a.conf', removeStore],
+    ['--service web --path /a.conf', removeStore],
+  ])('to %s does not inherit a format that was rolled back (%#)', async (target, prepare) => {
+    await succeed(`app ${target} --format json`);
+    prepare();
+    world.engine.onExec = (_, { command }) => ({ exitCode: command[0] === 'rm' ? 0 : 1 });
+    for (const format of ['yaml', 'properties'])
+      expect((await sync(`app ${target} --format ${format} --exec reload`.split(' '))).exitCode).toBe(9);
+    await succeed(`app ${target}`);
+    expect(fileOf('web-1', '/a.conf')).toBe(jsonOf('blue'));
+  });
+
+  it('inherits a format that has left the file unchanged', async () => {
+    world.znodes.put('/config/upper/A', { data: 'b' });
+    for (const format of ['dotenv', 'properties']) await succeed(`upper --target web-1:/a.conf --format ${format}`);
+    await succeed('app --target web-1:/a.conf');
+    expect(fileOf('web-1', '/a.conf')).toBe('color=blue\n');
+  });
 
   it('waits with --watch for an engine that is unavailable at the start', async () => {
     const failure = new ZkdError('engine-unavailable', 'No socket', { details: { reason: 'unreachable' } });
@@ -141,6 +175,18 @@ describe('config sync with only --service', () => {
     expect(await refuse('--service web', '/a.conf')).toContain(
       'zkd config sync app --format json --service web --path /a.conf',
     );
+  });
+
+  it('names the flags if 0.11.0 has since delivered another source', async () => {
+    const stored = NAMES.map((name) => ({ name, content: fileOf(name, STORE) ?? '' }));
+    world.znodes.put('/config/other/size', { data: '1' });
+    await succeed('other --service web --path /a.conf');
+    downgradeRecords();
+    for (const { name, content } of stored)
+      await world.engine.writeFiles(name, [{ path: STORE, content, mode: 0o400, uid: 0, gid: 0 }]);
+    expect(await refuse('--service web', '/a.conf')).toContain('zkd config sync other --format json');
+    await succeed('app --service web --path /a.conf');
+    await succeed('--service web');
   });
 
   it('does not repeat a delivery that has failed, or that was forgotten', async () => {

@@ -15,6 +15,7 @@ import { notificationIdOf, type AfterDelivery } from './after-delivery.js';
 import { readDeliveredPaths } from './delivered-paths.js';
 import { writeRecord } from './delivery-records.js';
 import {
+  formatOf,
   keysSource,
   renderContent,
   sourcesRequestOf,
@@ -94,7 +95,7 @@ async function planFile(
   { roots, after }: StartFilesRequest,
   { session, signal }: StartFilesContext,
 ): Promise<PlannedFile> {
-  const source = keysSource([prefix], chooseFormat(path, earlier?.source));
+  const source = keysSource([prefix], chooseFormat(path, earlier && formatOf(earlier.source)));
   const sources = await readSources(session, sourcesRequestOf(source, roots), signal);
   return {
     path,
@@ -189,7 +190,8 @@ async function recordFile(
   await storeDelivery(engine, container, { ...file, service });
   // The program reads the file when it starts, so the same delivery need not notify it.
   const told = after.kind === 'command' ? null : notificationIdOf(after);
-  const applied = { version: content.version, at: new Date().toISOString(), containerId: container.id, told, by };
+  const at = new Date().toISOString();
+  const applied = { version: content.version, format: formatOf(source), at, containerId: container.id, told, by };
   const record = { engine: identity, container: container.name, path, service, isSecret, ...roots, source, applied };
   await writeRecord(session, record, { isNew: true });
 }

@@ -7,13 +7,16 @@ import { signalOf } from './after-delivery.js';
 import type { FileWithBackup } from './backup.js';
 import type { ContainerDelivery } from './container-delivery.js';
 
-/** A container that was selected by name, and gets its first file without a notification, may be a job. */
+/**
+ * Returns whether the container may be a job: it was selected by name, and gets its first file without a notification.
+ * A file that zkd has not delivered may be a placeholder.
+ */
 export function mayFinish(
-  { restartPolicy }: ContainerDetails,
-  { after, isServiceInstance }: Pick<ContainerDelivery, 'after' | 'isServiceInstance'>,
+  { id, restartPolicy }: ContainerDetails,
+  { after, isServiceInstance, earlierRecipients }: ContainerDelivery,
   found: readonly FileWithBackup[],
 ): boolean {
-  const isFirstFile = found.every(({ backup }) => !backup);
+  const isFirstFile = !earlierRecipients?.includes(id) || found.every(({ backup }) => !backup);
   return isFirstFile && after.kind === 'nothing' && !isServiceInstance && ['no', 'on-failure'].includes(restartPolicy);
 }
 

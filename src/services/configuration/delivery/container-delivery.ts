@@ -46,6 +46,8 @@ export interface ContainerDelivery extends HealthTimeout {
   readonly isSecret: boolean;
   /** Whether the container with this id has already received this content, according to the records. */
   readonly hasApplied: (containerId: string) => boolean;
+  /** The ids of the containers that have received any earlier version of the files, according to the records. */
+  readonly earlierRecipients?: readonly string[];
   readonly signal: AbortSignal;
 }
 

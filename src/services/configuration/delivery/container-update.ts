@@ -1,12 +1,20 @@
 /** The part of a delivery that concerns one container: its records, its progress and its outcome. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Engine, EngineIdentity } from '../../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../../errors.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import type { DeclaredOwner } from '../../../servers/sessions/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { notificationIdOf } from './after-delivery.js';
-import type { RenderedContent, SourceRoots, DeliverySource } from './delivery-source.js';
-import { readRecord, recordPath, writeRecord, type TargetRecord } from './delivery-records.js';
+import { formatOf, type RenderedContent, type SourceRoots, type DeliverySource } from './delivery-source.js';
+import {
+  appliedFormatOf,
+  readRecord,
+  recordPath,
+  writeRecord,
+  type AppliedFile,
+  type TargetRecord,
+} from './delivery-records.js';
 import type { DeliveryTarget } from './delivery-targets.js';
 import type { ContainerDelivery, ContainerOutcome } from './container-delivery.js';
 import { addClause, describeFileState, describeLeftFiles } from './left-state.js';
@@ -109,16 +117,17 @@ export const readUpdates = (session: ZooKeeperSession, request: DeliveryRequest)
 
 async function readUpdate(
   session: ZooKeeperSession,
-  { engine, roots, source, isSecret }: DeliveryRequest,
+  request: DeliveryRequest,
   group: readonly [DeliveryTarget, ...DeliveryTarget[]],
 ): Promise<ContainerUpdate> {
+  const { engine, roots, source, isSecret } = request;
   const [{ container, isHealthy, isOutOfService = false, isHeld = false, isStopped = false }] = group;
   const unsaved: TargetRecord[] = [];
   const records = await Promise.all(
     group.map(async ({ path, service }) => {
       const desired = { engine, container, path, service, isSecret, ...roots, source };
       const stored = await readRecord(session, recordPath(desired));
-      const record: TargetRecord = { ...stored, ...desired, applied: stored?.applied ?? null };
+      const record: TargetRecord = { ...stored, ...desired, applied: carryOverApplied(stored, request) };
       if (JSON.stringify(record) !== JSON.stringify(stored)) unsaved.push(record);
       return record;
     }),
@@ -135,6 +144,14 @@ async function readUpdate(
     progress: 'waiting',
     outcome: { container, paths, outcome: 'waiting', error: null, warning: null },
   };
+}
+
+/** Returns the last delivery for a record with the request's source. It keeps its format, in case that source fails. */
+function carryOverApplied(stored: TargetRecord | undefined, { source, content }: DeliveryRequest): AppliedFile | null {
+  if (!stored?.applied) return null;
+  const { applied } = stored;
+  if (isDeepStrictEqual(stored.source, source)) return applied;
+  return { ...applied, format: applied.version === content.version ? formatOf(source) : appliedFormatOf(stored) };
 }
 
 /** Whether the records say that the container with this id has this version. */
@@ -164,6 +181,7 @@ export function toContainerDelivery(
     isOutOfService,
     isSecret,
     hasApplied,
+    earlierRecipients: records.flatMap(({ applied }) => applied?.containerId ?? []),
     signal,
   };
 }
@@ -187,6 +205,7 @@ export async function deliverToContainer(
     if (isRecorded(records, containerId, content.version) && !isChanged) return { ...outcome, outcome: 'unchanged' };
     const applied = {
       version: content.version,
+      format: formatOf(request.source),
       at: new Date().toISOString(),
       containerId,
       told: notificationIdOf(after),

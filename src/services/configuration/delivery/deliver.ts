@@ -277,17 +277,14 @@ class RollingDelivery {
     this.#report(replica);
   }
 
-  #watch({ received, working, records }: Replica, since: number): void {
+  #watch(replica: Replica, since: number): void {
+    const { received, working, records } = replica;
     if (!received?.checked || !working || this.#request.isKnownGood) return;
     const isInstance = isServiceInstance(records);
     this.#updated.add(received.checked, {
       since,
       isBalanced: isInstance && !this.#failingIds.has(received.containerId),
-      mayFinish: mayFinish(
-        working,
-        { after: this.#request.after, isServiceInstance: isInstance },
-        received.earlier?.found ?? [],
-      ),
+      mayFinish: mayFinish(working, toContainerDelivery(this.#request, replica), received.earlier?.found ?? []),
     });
   }
 

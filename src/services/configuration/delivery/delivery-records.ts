@@ -18,7 +18,7 @@ import {
   type AclEntry,
   type ZooKeeperSession,
 } from '../../../zookeeper/index.js';
-import type { SourceRoots, DeliverySource } from './delivery-source.js';
+import { formatOf, type SourceRoots, type DeliverySource } from './delivery-source.js';
 import { aboutCredentials } from '../../../runtime/text/suggestion.js';
 
 export interface TargetFile {
@@ -32,6 +32,8 @@ export interface TargetFile {
 /** The last file that a container has received. */
 export interface AppliedFile {
   readonly version: string;
+  /** The record's source may have another format, whose delivery has failed. Releases before 0.12.0 omit this. */
+  readonly format?: string;
   /** The time of the delivery (ISO 8601, UTC). */
   readonly at: string;
   /** The id of the container that received the file. A new container with the same name does not have the file. */
@@ -50,6 +52,9 @@ export interface TargetRecord extends TargetFile, SourceRoots {
   /** The last delivery, or null before the first one. */
   readonly applied: AppliedFile | null;
 }
+
+/** Returns the format of the file that the container has received. */
+export const appliedFormatOf = ({ applied, source }: TargetRecord): string => applied?.format ?? formatOf(source);
 
 export const TARGETS_PATH = '/zkd/config/targets';
 /** The latest version of the record format. Only a file from several prefixes needs it. */

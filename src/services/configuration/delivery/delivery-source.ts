@@ -26,6 +26,9 @@ export function keysSource(prefixes: readonly string[], format: KeyFormat): Deli
   return { kind: 'keys', prefix: prefixes.length > 1 ? prefixes : first, format };
 }
 
+export const formatOf = (source: DeliverySource): KeyFormat | 'template' =>
+  source.kind === 'keys' ? source.format : 'template';
+
 /** The znodes from which a source is read. */
 export interface SourceRoots {
   /** Root of the configuration. */

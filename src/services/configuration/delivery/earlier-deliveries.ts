@@ -1,5 +1,6 @@
 /** Completes the flags of `config sync` from earlier deliveries: all settings to repeat one, or only the format. */
 import { posix } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { ContainerSummary } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
 import { compare } from '../../../runtime/compare.js';
@@ -10,8 +11,15 @@ import { findNamedContainer, findReplicas, type LocalEngine } from '../../regist
 import { KEY_FORMATS, type KeyFormat } from '../formats/key-formats.js';
 import { listPrefixes } from '../store/keys.js';
 import { readDeliveredPaths } from './delivered-paths.js';
-import { listRecordNodes, readRecord, targetName, TARGETS_PATH, type TargetRecord } from './delivery-records.js';
-import type { DeliverySource } from './delivery-source.js';
+import {
+  appliedFormatOf,
+  listRecordNodes,
+  readRecord,
+  targetName,
+  TARGETS_PATH,
+  type TargetRecord,
+} from './delivery-records.js';
+import { formatOf } from './delivery-source.js';
 import type { NamedTarget, TargetSelector } from './delivery-targets.js';
 import { readStoredDeliveries, type DeliverySettings, type StoredDelivery } from './stored-deliveries.js';
 
@@ -43,23 +51,34 @@ export async function groupByFormat(
     const replicas = await listReplicas(service, context);
     const stored = await readStoredDeliveries(context.engine, service, replicas);
     const isOfReplica = (target: string): boolean => replicas.some(({ name }) => target === `${name}:${path}`);
-    const last = stored.get(path) ?? (await readAppliedRecords(context, isOfReplica))[0];
-    return new Map([[chooseFormat(path, last?.source), selector]]);
+    const records = await readAppliedRecords(context, isOfReplica);
+    const delivery = stored.get(path);
+    const [last] = records;
+    const isStored = delivery && !isSuperseded(delivery, records);
+    const format = isStored ? formatOf(delivery.source) : last && appliedFormatOf(last);
+    return new Map([[chooseFormat(path, format), selector]]);
   }
   const groups = new Map<KeyFormat, { kind: 'named'; targets: NamedTarget[] }>();
   for (const target of selector.targets) {
     const container = findNamedContainer(target.container, context.view)?.name;
     const [last] = await readAppliedRecords(context, (name) => name === `${container}:${target.path}`);
-    const format = chooseFormat(target.path, last?.source);
+    const format = chooseFormat(target.path, last && appliedFormatOf(last));
     groups.set(format, { kind: 'named', targets: [...(groups.get(format)?.targets ?? []), target] });
   }
   return groups;
 }
 
-export function chooseFormat(path: string, last: DeliverySource | undefined): KeyFormat {
+export function chooseFormat(path: string, lastFormat: string | undefined): KeyFormat {
   // Any client may have written a record.
-  if (last?.kind === 'keys' && KEY_FORMATS.includes(last.format)) return last.format;
-  return FORMATS_BY_EXTENSION[posix.extname(path).toLowerCase()] ?? 'dotenv';
+  const inherited = KEY_FORMATS.find((format) => format === lastFormat);
+  return inherited ?? FORMATS_BY_EXTENSION[posix.extname(path).toLowerCase()] ?? 'dotenv';
+}
+
+/** Whether a release before 0.12.0, which stores no deliveries, has since delivered the file from another source. */
+function isSuperseded(stored: StoredDelivery, records: readonly TargetRecord[]): boolean {
+  const last = records.find(({ service, path }) => service === stored.service && path === stored.path);
+  if (!last?.applied || last.applied.format !== undefined || last.applied.at < stored.at) return false;
+  return last.root !== stored.root || !isDeepStrictEqual(last.source, stored.source);
 }
 
 /**
@@ -85,7 +104,7 @@ export async function findRepeatedDeliveries(
     });
   return paths.map((candidate) => {
     const delivery = stored.get(candidate);
-    if (delivery) return applyOverrides(delivery, overrides);
+    if (delivery && !isSuperseded(delivery, records)) return applyOverrides(delivery, overrides);
     const record = records.find((other) => other.path === candidate);
     throw notStoredError(service, candidate, record);
   });
@@ -155,13 +174,14 @@ function notStoredError(service: string, path: string, record: TargetRecord | un
   return new ZkdError(
     'usage',
     `The settings for ${path} are not stored, because its delivery is from a release before 0.12.0, has failed, or went to read-only containers`,
-    { suggestions: [suggestFullCommand(service, path, record?.source)], details: { service, path } },
+    { suggestions: [suggestFullCommand(service, path, record)], details: { service, path } },
   );
 }
 
-function suggestFullCommand(service: string, path: string, source: DeliverySource | undefined): Suggestion {
-  const keyArguments =
-    source?.kind === 'keys' ? [...listPrefixes(source.prefix), '--format', source.format] : ['PREFIX'];
+function suggestFullCommand(service: string, path: string, record: TargetRecord | undefined): Suggestion {
+  const source = record?.source;
+  const format = chooseFormat(path, record && appliedFormatOf(record));
+  const keyArguments = source?.kind === 'keys' ? [...listPrefixes(source.prefix), '--format', format] : ['PREFIX'];
   const sourceArguments = source?.kind === 'template' ? ['--template', 'FILE'] : keyArguments;
   return advice`Check this command, add any --signal, --exec, --restart, --mode, --owner and --root of that delivery, and run it: ${cmd`zkd config sync ${sourceArguments} --service ${service} --path ${path}`}`;
 }
