@@ -54,8 +54,8 @@ While ZooKeeper is down, a service means only the containers that "zkd container
     const { user, tty, interactive: input, workdir: workingDirectory } = flags;
     const env = parseVariables(flags.env ?? [], this.context.env);
     const { output, childReport } = this;
-    const hasTtyFlag = this.invocation.isExplicit('tty');
-    const stdin = input ? this.context.stdin : await selectExecInput(this.context.stdin, output, hasTtyFlag);
+    const explicitTty = this.invocation.isExplicit('tty') ? tty : undefined;
+    const stdin = input ? this.context.stdin : await selectExecInput(this.context.stdin, output, explicitTty);
     const context = { ...this.context, stdin };
     const request = { command, user, tty, input, env, workingDirectory };
     const engine = await this.engine();

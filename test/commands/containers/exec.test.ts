@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
-import { inputFromPipe } from '../../support/redirected-input.js';
+import { inputFromFile, inputFromPipe } from '../../support/redirected-input.js';
 import { createReplicaWorld, type ReplicaWorld } from '../../support/worlds/replica-world.js';
 
 useFakeHostPorts();
@@ -59,6 +59,11 @@ describe('containers exec', () => {
     const input = inputFromPipe('hello');
     expect(await world.run(`containers:exec ${words} cat`, { input })).toMatchObject({ exitCode: 42 });
     expect(input.readableDidRead).toBe(isRead);
+  });
+
+  it('refuses to send a file through a terminal', { tags: ['linux'] }, async () => {
+    const { exitCode } = await world.run('containers:exec -t web cat', { input: inputFromFile('hello') });
+    expect({ exitCode, started }).toEqual({ exitCode: 2, started: [] });
   });
 
   it('reads no variable of cluster exec or containers run', async () => {
