@@ -313,3 +313,7 @@ it.each([
 ])('"%s" gets no hint to put the command after "--"', async (line, hint) => {
   expect(suggestionsOf(await run(line))[0]).toBe(hint);
 });
+
+it('a member that is a valid operand gets no hint about --member', async () => {
+  expect(suggestionsOf(await run('cluster restart zk 1 --bogus'))).not.toContain('Select a member with --member ID');
+});

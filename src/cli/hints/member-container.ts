@@ -30,7 +30,7 @@ export async function explainContainerName(
 }
 
 function suggest({ cluster, id }: NamedMember, { name, flags }: CommandSummary): Suggestion {
-  if (!flags.includes('member')) return `Use "${cluster}" as the name of the ensemble`;
+  if (!flags.includes('member') || name === 'cluster query') return `Use "${cluster}" as the name of the ensemble`;
   const child = name === 'cluster exec' ? ['--', 'COMMAND'] : [];
   return cmd`zkd ${name.split(' ')} ${cluster} --member ${id} ${child}`;
 }

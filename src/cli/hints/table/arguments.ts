@@ -16,6 +16,7 @@ const isCommandMissing: Scope = (command) => acceptsBareCommand(command) && !com
 
 const SEPARATE_COMMAND = 'Put the command after "--"';
 
+const needsMemberFlag = isCommand('cluster backup', 'cluster exec', 'cluster query', 'cluster shell');
 const readsServers = isCommand('cluster status', 'cluster wait', 'cluster top', 'cluster query', 'doctor');
 
 /** An argument that cannot be the name of an ensemble is the value of the flag that it fits. */
@@ -71,7 +72,7 @@ export const ARGUMENT_HINTS: readonly ArgumentHint[] = [
     appliesTo: ({ name, child }) => name === 'cluster exec' && !child,
     suggestion: 'Put the command after "--": zkd cluster exec NAME --member ID -- COMMAND',
   },
-  { pattern: /^\d+$/, appliesTo: hasFlag('member'), suggestion: 'Select a member with --member ID' },
+  { pattern: /^\d+$/, appliesTo: needsMemberFlag, suggestion: 'Select a member with --member ID' },
   { pattern: /^\d+$/, appliesTo: hasFlag('permits'), suggestion: 'For a semaphore, use --permits N' },
   { pattern: /^[^/]/, appliesTo: isCommandMissing, suggestion: SEPARATE_COMMAND },
   // For these commands, a word with a leading slash is no znode.
