@@ -85,7 +85,15 @@ export function logOf(first: bigint, steps: readonly Step[] | number): Buffer {
 /** Returns a snapshot in the format of ZooKeeper 3.5 with the znode `/app`, which was last changed at `mzxid`. */
 export function snapshotOf(
   text: string,
-  { path: node = '/app', mzxid = 0n, mtime = 0, nextSequence = 0, owner = 0n, sessions = [] as readonly bigint[] } = {},
+  {
+    path: node = '/app',
+    mzxid = 0n,
+    ctime = 0,
+    mtime = 0,
+    nextSequence = 0,
+    owner = 0n,
+    sessions = [] as readonly bigint[],
+  } = {},
 ): Buffer {
   const writer = new PacketWriter().int(0x5a4b534e).int(2).long(-1n).int(sessions.length);
   for (const session of sessions) writer.long(session).int(30_000);
@@ -97,7 +105,7 @@ export function snapshotOf(
       .long(-1n)
       .long(0n)
       .long(mzxid)
-      .long(0n)
+      .long(BigInt(ctime))
       .long(BigInt(mtime))
       .int(0)
       .int(nextSequence)

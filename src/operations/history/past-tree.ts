@@ -139,9 +139,9 @@ async function sortTree(
     parents.set(path, record);
   }
   async function* readRecords(): AsyncGenerator<PastRecord, void, undefined> {
-    for await (const { path, record, version } of readNodes())
+    for await (const { path, record, version, createdMs } of readNodes())
       if (isWithin(root, path))
-        yield { ...record, path: relativePath(root, path), version, aclVersion: aclVersions?.get(path) };
+        yield { ...record, path: relativePath(root, path), version, createdMs, aclVersion: aclVersions?.get(path) };
   }
   return { tree: { readRecords, parents, settings: settings.entries }, rootRecord };
 }

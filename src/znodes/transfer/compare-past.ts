@@ -14,6 +14,8 @@ export interface PastRecord extends TreeRecord {
   readonly needsNewVersion?: boolean;
   /** The version that the ACL had, if it is known. */
   readonly aclVersion?: number;
+  /** When the znode was created, if that is known. */
+  readonly createdMs?: number;
 }
 
 export interface PastTree<Node extends PastRecord = PastRecord> {

@@ -6,8 +6,7 @@ import { CONCURRENCY } from '../tree/pace.js';
 import { absolutePath, isWithin } from '../tree/tree-path.js';
 import { asPersistent, type ComparedNode, type PastRecord, type PastTree } from './compare-past.js';
 import { pairByPath } from './pair-by-path.js';
-import { readCurrentNode } from './read-current.js';
-import type { TreeRecord } from './record-format.js';
+import { readCurrentNode, type CurrentRecord } from './read-current.js';
 import { planWrites, sparingOthers, type OnRestored, type PlanOptions, type RevertPlan } from './revert-plan.js';
 import { differingFields, type Field } from './same-node.js';
 import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
@@ -41,7 +40,7 @@ interface NodeStates {
   readonly path: string;
   readonly snapshot: PastRecord | undefined;
   readonly logged: PastRecord | undefined;
-  readonly current: TreeRecord | undefined;
+  readonly current: CurrentRecord | undefined;
 }
 
 /** Reads only the znodes that the logs have changed. Rejects with `not-found` if the root has no parent. */
@@ -125,7 +124,7 @@ function listLoggedFields(snapshot: PastRecord | undefined, logged: PastRecord):
 }
 
 function* updateNode(
-  { path, snapshot, logged, current }: NodeStates & { readonly logged: PastRecord; readonly current: TreeRecord },
+  { path, snapshot, logged, current }: NodeStates & { readonly logged: PastRecord; readonly current: CurrentRecord },
   kept: KeptNode[],
   onRestored: OnRestored | undefined,
 ): Generator<ComparedNode, void, undefined> {
@@ -146,25 +145,32 @@ function* updateNode(
     isDataKept: !fields.includes('data'),
     isAclKept: !fields.includes('acl'),
     version: hasLoggedData ? logged.version : undefined,
-    needsNewVersion: hasLoggedData && !fields.includes('data') && current.stat?.version === snapshot?.version,
+    needsNewVersion: hasLoggedData && !fields.includes('data') && hasSameVersion(snapshot, current),
   };
   // Without a difference, the plan only raises a sequence counter or a version that is too low.
   yield { path, past, current, difference: fields.length > 0 ? { path, kind: 'changed', fields } : undefined };
 }
+
+/** A znode that was deleted and created again starts with the same versions. */
+const isSameZnode = (snapshot: PastRecord, current: CurrentRecord): boolean => current.createdMs === snapshot.createdMs;
+
+const hasSameVersion = (snapshot: PastRecord | undefined, current: CurrentRecord): boolean =>
+  snapshot !== undefined && isSameZnode(snapshot, current) && current.stat?.version === snapshot.version;
 
 /** Returns whether a field is still as in the snapshot, or as an interrupted restore has left it. */
 function isReplaceable(
   field: 'data' | 'acl',
   snapshot: PastRecord | undefined,
   logged: PastRecord,
-  current: TreeRecord,
+  current: CurrentRecord,
 ): boolean {
   if (current.kind === 'ephemeral') return false;
   if (field === 'acl' && current.acl && isTemporaryAcl(current.acl))
     return !differingFields(logged, { ...current, acl: finalAclOf(current.acl) }).includes('acl');
   if (!snapshot || differingFields(snapshot, current).includes(field)) return false;
   // A client that has written the same value again has chosen it after the lost write.
-  if (field === 'data') return current.stat?.version === snapshot.version;
+  if (field === 'data') return hasSameVersion(snapshot, current);
+  if (!isSameZnode(snapshot, current)) return false;
   return snapshot.aclVersion === undefined || current.stat?.aversion === snapshot.aclVersion;
 }
 

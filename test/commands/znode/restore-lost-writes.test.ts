@@ -13,6 +13,7 @@ let tree: LoggedTree;
 
 beforeEach(() => {
   tree = createTree();
+  tree.snapshot = snapshotOf('root', { ctime: Date.parse(tree.znodes.tree.stat('/app')?.ctime ?? '') });
 });
 
 /** Adds changes to the log, but not to the live tree. */
@@ -87,6 +88,13 @@ describe('a restore of lost writes', () => {
     expect(await restore()).toMatchObject({ kept: [{ path: '/orders', fields: ['data', 'acl'] }] });
     expect([tree.znodes.text('/orders'), await tree.readAcl('/orders')]).toEqual(['later', OPEN_ACL]);
     expect(tree.has('/orders/first')).toBe(true);
+  });
+
+  it("keeps a znode that was deleted, and created again with the snapshot's data and ACL", async () => {
+    tree.snapshot = snapshotOf('root', { ctime: 1000 });
+    lose(app.set('/app', 'lost'), app.setAcl('/app', LOGGED_ACL));
+    expect(await restore()).toMatchObject({ kept: [{ path: '/app', reason: 'changed', fields: ['data', 'acl'] }] });
+    expect([tree.znodes.text('/app'), await tree.readAcl('/app')]).toEqual(['root', OPEN_ACL]);
   });
 
   it('brings back no znode of the snapshot that was deleted since, not even as a parent', async () => {
