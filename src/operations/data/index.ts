@@ -72,11 +72,13 @@ export {
   type FolderContent,
 } from './sources/list-data-folders.js';
 export {
+  inspectRelatedContainers,
   listOlderFolders,
-  listUserContainers,
+  readVolumeTimes,
   searchEngine,
   type FoundData,
   type MountedFolder,
+  type RelatedContainer,
   type Rival,
   type UnusedFolder,
 } from './sources/search-engine.js';

@@ -1,6 +1,5 @@
 /** Decides whether the servers have started without their transaction logs, and which volumes may have those. Pure. */
 import { compare } from '../../runtime/compare.js';
-import { isAnonymousVolume } from '../../servers/access/index.js';
 import { snapshotsIn, zxidIn } from '../../zookeeper/files/index.js';
 import { counterOf, epochOf, quorumOf } from '../../zookeeper/index.js';
 import {
@@ -12,6 +11,7 @@ import {
   type UnusedFolder,
 } from '../data/index.js';
 import type { Facts } from './facts.js';
+import { listOldestTransactions } from './first-transactions.js';
 import {
   findFirstLoggedZxid,
   hasAllItsLogs,
@@ -28,6 +28,7 @@ const MIN_SYNC_MS = 2000;
 
 /** A container that has got the snapshots of an earlier one, but a new volume for its logs. */
 interface Replacement extends NewMember {
+  /** When the first container with that volume was created. */
   readonly createdAtMs: number;
   /** When a server first started on the volume of the snapshots, and on that of the logs. */
   readonly dataSinceMs: number;
@@ -57,12 +58,25 @@ export function findSync(replacements: readonly Replacement[]): Sync {
 function findReplacement(server: ServerFacts): Replacement | undefined {
   const { data, logs } = findDataStorage(server) ?? {};
   if (!data?.mountPoint || data.isAnonymous || !logs?.isAnonymous) return undefined;
-  const createdAtMs = server.runtime?.container?.createdAtMs ?? NaN;
   const dataSinceMs = server.processFacts?.folderTimes.get(data.folder) ?? NaN;
   const logsSinceMs = server.processFacts?.folderTimes.get(logs.folder) ?? NaN;
-  const isOlder = (timeMs: number): boolean => timeMs + ROUNDING_MS <= createdAtMs;
-  if (!isOlder(dataSinceMs) || isOlder(logsSinceMs) || Number.isNaN(logsSinceMs)) return undefined;
+  const containerSinceMs = server.runtime?.container?.createdAtMs ?? NaN;
+  // Compose passes an anonymous volume on to the next container, which then lacks the same writes.
+  const isInherited = isBefore(logsSinceMs, containerSinceMs);
+  if (isInherited && !haveLogsBegunLater(server, dataSinceMs, logsSinceMs)) return undefined;
+  // Some engines report the last change of a volume as its creation.
+  const volumeSinceMs = Math.min(server.volumeTimes?.get(logs.volume ?? '') || Infinity, logsSinceMs);
+  const createdAtMs = isInherited ? volumeSinceMs : containerSinceMs;
+  if (!isBefore(dataSinceMs, createdAtMs) || Number.isNaN(logsSinceMs)) return undefined;
   return { server, createdAtMs, dataSinceMs, logsSinceMs, startedAtMs: Math.max(createdAtMs, logsSinceMs) };
+}
+
+const isBefore = (folderTimeMs: number, timeMs: number): boolean => folderTimeMs + ROUNDING_MS <= timeMs;
+
+/** A first start creates both folders together. A transaction that is older than its folder shows a later change. */
+function haveLogsBegunLater(server: ServerFacts, dataSinceMs: number, logsSinceMs: number): boolean {
+  if (listOldestTransactions([server]).some(({ timeMs }) => timeMs < logsSinceMs)) return false;
+  return logsSinceMs > dataSinceMs + ROUNDING_MS;
 }
 
 /** Returns whether all containers were replaced before any of them could have got the data from an old one. */
@@ -71,13 +85,13 @@ function isSimultaneous(replacements: readonly Replacement[]): boolean {
   return replacements.every(({ createdAtMs }) => createdAtMs <= firstStartMs + ROUNDING_MS + MIN_SYNC_MS);
 }
 
-/** Lists the unused anonymous volumes, and those that the container has at a path where its server does not look. */
+/** Lists the unused volumes, and those that the container has at a path where its server does not look. */
 function listCandidates({ unused, mounted }: FoundData, server: ServerFacts): UnusedFolder[] {
   const current = setupOf(server)?.dataFolders ?? [];
   const misplaced = mounted
     .filter(({ path, isExclusive }) => isExclusive && !current.includes(path))
     .flatMap(({ volume, ...folder }) => (volume === undefined ? [] : { ...folder, volume }));
-  return [...misplaced, ...unused.filter(({ volume }) => isAnonymousVolume(volume))];
+  return [...misplaced, ...unused];
 }
 
 /**

@@ -102,8 +102,10 @@ export interface ServerFacts extends Activity {
   readonly startFacts?: StartFacts;
   /** Only read for a stopped container that zkd does not manage. */
   readonly containerStart?: ContainerStartFacts;
-  /** The running containers outside the target that have its image and a volume of its data. Read during an outage. */
-  readonly volumeSharers?: readonly string[];
+  /** The servers outside the target that have one of its data folders. Read for members, and during an outage. */
+  readonly sharers?: readonly { readonly name: string; readonly isRunning: boolean }[];
+  /** When each volume of its engine was created, by name. Only read if its data may have to move to a new one. */
+  readonly volumeTimes?: ReadonlyMap<string, number>;
   /** Only read if the member lists differ. */
   readonly network?: NetworkView;
   readonly runsIn?: ServerAccess['kind'];

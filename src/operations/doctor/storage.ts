@@ -1,6 +1,7 @@
 /** Relates the data folders of a container to its mounts, and finds those that would not outlive it. Pure. */
 import { posix } from 'node:path';
 import { isWithin } from '../../znodes/index.js';
+import type { ContainerRun } from '../../servers/access/index.js';
 import { setupOf } from './members.js';
 import type { ServerFacts } from './server-facts.js';
 import { serviceOf } from './definition/config-source.js';
@@ -18,14 +19,23 @@ export interface FolderStorage {
 
 /** Returns where a container stores a folder. */
 export function findStorage({ runtime }: ServerFacts, folder: string): FolderStorage {
-  const { volumes = {}, bindMounts = [], mountSources = volumes } = runtime?.container ?? {};
+  const location = locateFolder(runtime?.container ?? {}, folder);
+  const { mountPoint } = location;
+  const isAnonymous = mountPoint !== undefined && runtime?.anonymousVolumes.includes(mountPoint) === true;
+  return { folder, ...location, isAnonymous };
+}
+
+export function locateFolder(
+  mounts: Partial<Pick<ContainerRun, 'volumes' | 'bindMounts' | 'mountSources'>>,
+  folder: string,
+): Pick<FolderStorage, 'mountPoint' | 'volume' | 'source'> {
+  const { volumes = {}, bindMounts = [], mountSources = volumes } = mounts;
   const enclosing = [...Object.keys(volumes), ...bindMounts].filter((path) => isWithin(path, folder));
   const mountPoint = enclosing.sort((a, b) => b.length - a.length)[0];
-  const isAnonymous = mountPoint !== undefined && runtime?.anonymousVolumes.includes(mountPoint) === true;
-  if (mountPoint === undefined) return { folder, mountPoint, volume: undefined, isAnonymous, source: undefined };
+  if (mountPoint === undefined) return { mountPoint, volume: undefined, source: undefined };
   const root = mountSources[mountPoint];
   const source = root && posix.join(root, posix.relative(mountPoint, folder));
-  return { folder, mountPoint, volume: volumes[mountPoint], isAnonymous, source };
+  return { mountPoint, volume: volumes[mountPoint], source };
 }
 
 /** Returns the storage of a container's snapshots and logs, in any state of that container. */
@@ -68,3 +78,15 @@ export const losesDataWithContainer = (server: ServerFacts): boolean =>
   listVolatileFolders(server).some(
     ({ place }) => place !== 'anonymous-volume' || serviceOf(server)?.dropsAnonymousVolumes,
   );
+
+/** Returns the suffix with which no volume has any of these names. It is empty if they are all free. */
+export function findFreeSuffix({ volumeTimes }: ServerFacts, names: readonly string[]): string {
+  for (let number = 1; ; number += 1) {
+    const suffix = number === 1 ? '' : `-${number}`;
+    if (!names.some((name) => volumeTimes?.has(name + suffix))) return suffix;
+  }
+}
+
+/** Returns the start of a script that copies to new volumes. It exits if a pattern matches any file. */
+export const requireNoFiles = (pattern: string): string =>
+  `if ls -d ${pattern} 2>/dev/null; then echo Nothing was copied, because the volume is not empty >&2; exit 1; fi`;

@@ -41,6 +41,10 @@ export async function runAt(timeMs: number, work: () => unknown): Promise<void> 
 export interface RunningContainer {
   readonly createdMs?: number;
   readonly startedMs?: number;
+  /** When a later container has taken over all its volumes. */
+  readonly recreatedMs?: number;
+  /** When the engine says that the volumes were created. */
+  readonly volumesMs?: number;
   readonly firstLogged?: { readonly zxid: bigint; readonly atMs: number };
   /** The zxids of its snapshots. */
   readonly snapshots?: readonly bigint[];
@@ -78,7 +82,10 @@ export class ReplacedLogsWorld {
 
   /** Leaves a volume on which the search finds these files. */
   async leaveFolder(generation: number, names: readonly string[], server = 0): Promise<void> {
-    const volume = volumeOf(generation, server);
+    await this.leaveVolume(volumeOf(generation, server), generation, names);
+  }
+
+  async leaveVolume(volume: string, generation: number, names: readonly string[]): Promise<void> {
     await runAt(startOf(generation), () => this.engine.createVolume(volume));
     this.#generations.set(volume, generation);
     this.#fileNames.set(volume, names);
@@ -97,11 +104,12 @@ export class ReplacedLogsWorld {
     const name = `zoo${id}`;
     const volumes = { '/data': `snapshots-${id}`, '/datalog': currentVolumeOf(id) };
     const mounts = Object.entries(volumes).map(([target, volume]) => ({ volume, target }));
-    if (!(await this.engine.findContainer(name))) await this.engine.createContainer({ name, image: IMAGE, mounts });
     const running = this.containers[id - 1] ?? {};
-    const { createdMs = 0, startedMs = createdMs } = running;
+    const { createdMs = 0, startedMs = createdMs, recreatedMs = createdMs, volumesMs = createdMs } = running;
+    if (!(await this.engine.findContainer(name)))
+      await runAt(startOf(CURRENT) + volumesMs, () => this.engine.createContainer({ name, image: IMAGE, mounts }));
     const logsSince = Math.floor((startOf(CURRENT) + startedMs) / 1000);
-    const times = { createdAtMs: startOf(CURRENT) + createdMs, startedAtMs: 0, finishedAtMs: 0 };
+    const times = { createdAtMs: startOf(CURRENT) + recreatedMs, startedAtMs: 0, finishedAtMs: 0 };
     const container = { image: IMAGE, ...times, isRestarting: false, healthCheckOutput: '', volumes };
     const folderTimes = { 'changed /data': startOf(0) / 1000, 'changed /datalog': logsSince };
     const role = id === 1 ? 'leader' : 'follower';

@@ -79,8 +79,29 @@ const SEARCH_LIMIT_MS = 30_000;
 const MAX_START_DELAY_MS = 24 * 3_600_000;
 
 /** Leaves out temporary containers, because another zkd may be reading the same volumes. */
-export const listUserContainers = async (engine: Engine): Promise<ContainerSummary[]> =>
+const listUserContainers = async (engine: Engine): Promise<ContainerSummary[]> =>
   (await engine.listContainers({})).filter(({ labels }) => !(TEMPORARY_LABEL in labels));
+
+export interface RelatedContainer extends ContainerDetails {
+  readonly isRunning: boolean;
+}
+
+const repositoryOf = ({ image }: ContainerSummary): string => image.replace(/[:@][^/]*$/, '');
+
+/** Inspects the containers with any release of the servers' images, because a listing has no folders of the host. */
+export async function inspectRelatedContainers(engine: Engine, names: readonly string[]): Promise<RelatedContainer[]> {
+  const containers = await listUserContainers(engine);
+  const repositories = containers.filter(({ name }) => names.includes(name)).map(repositoryOf);
+  const related = containers.filter((container) => repositories.includes(repositoryOf(container)));
+  const inspected = await Promise.all(related.map(({ id }) => engine.findContainer(id)));
+  return inspected.flatMap((container) => (container ? { ...container, isRunning: isUp(container) } : []));
+}
+
+/** Returns when each volume was created, by name. Some engines report the last change of a volume instead. */
+export async function readVolumeTimes(engine: Engine): Promise<Map<string, number>> {
+  const volumes = await engine.listVolumes({});
+  return new Map(volumes.map(({ name, createdAt }) => [name, Date.parse(createdAt)]));
+}
 
 /** Returns one result for each server, or none if there is no container to search. */
 export async function searchEngine(engine: Engine, servers: readonly SearchedServer[]): Promise<FoundData[]> {

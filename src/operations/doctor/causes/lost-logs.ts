@@ -14,7 +14,7 @@ import { fail, ranked, warn, type Finding } from '../finding.js';
 import { labelOf } from '../members.js';
 import { findContinuedSnapshot, findLostLogs, type LostLogs } from '../replaced-logs.js';
 import type { ServerFacts } from '../server-facts.js';
-import { findDataStorage } from '../storage.js';
+import { findDataStorage, findFreeSuffix } from '../storage.js';
 import { suggestNewVolume } from './storage.js';
 
 const SEARCH_AGAIN = 'Do not prune volumes. Run the doctor again, with ZKD_DEBUG=1 to see why the search has failed';
@@ -81,12 +81,11 @@ function suggestPreview(lost: LostLogs, logs: UnusedFolder): Suggestion {
 }
 
 /** Suggests moving the logs to a named volume. All members share the step, with a placeholder for their names. */
-function suggestNamedVolume(server: ServerFacts, mountPoint: string, { affected, candidates }: LostLogs): Suggestion {
+function suggestNamedVolume(server: ServerFacts, mountPoint: string, { affected }: LostLogs): Suggestion {
   const name = affected.length > 1 ? 'NAME' : labelOf(server);
   const source = { mount: ['--volumes-from', `${name}:ro`], path: mountPoint };
-  // A named volume with the old logs may have the usual name, and the copy would overwrite them.
-  const mounted = affected.flatMap(({ runtime }) => Object.values(runtime?.container?.volumes ?? {}));
-  const taken = [...mounted, ...candidates.map(({ volume }) => volume)];
-  const suffix = taken.some((volume) => volume.endsWith('-datalog')) ? 'new-logs' : 'datalog';
-  return suggestNewVolume(server, { name, source, volume: `${name}-${suffix}`, mountPoint });
+  // The volume with the old logs may have the usual name.
+  const usualNames = affected.map((member) => `${labelOf(member)}-datalog`);
+  const volume = `${name}-datalog${findFreeSuffix(server, usualNames)}`;
+  return suggestNewVolume(server, { name, source, volume, mountPoint });
 }

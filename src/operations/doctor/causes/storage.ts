@@ -9,7 +9,7 @@ import { isEmpty, labelOf, setupOf } from '../members.js';
 import { serviceOf } from '../definition/config-source.js';
 import type { ServerFacts } from '../server-facts.js';
 import { quoteForCompose } from '../suggest-change.js';
-import { findDataStorage, findStorage } from '../storage.js';
+import { findDataStorage, findStorage, requireNoFiles } from '../storage.js';
 import { suggestStartUnlessRecreated } from './container.js';
 
 const MAX_NAMED_ZNODES = 6;
@@ -53,7 +53,8 @@ interface VolumeCopy {
 export function suggestNewVolume(server: ServerFacts, { name, source, volume, mountPoint }: VolumeCopy): Suggestion {
   const mounts = [...source.mount, '--volume', `${volume}:/copy`];
   const image = server.runtime?.container?.image ?? [];
-  const copy = cmd`docker run --rm --user 0 ${mounts} --entrypoint cp ${image} -a ${source.path}/. /copy`;
+  const script = [requireNoFiles('/copy/*'), cmd`cp -a ${source.path}/. /copy`].join('; ');
+  const copy = cmd`docker run --rm --user 0 ${mounts} --entrypoint sh ${image} -c ${script}`;
   // Compose adds a prefix to the name of any other volume, and would mount an empty one.
   const recreate = inNewContainer(
     serviceOf(server)

@@ -26,7 +26,7 @@ import {
 } from '../missing-data.js';
 import { findLostLogs } from '../replaced-logs.js';
 import type { ServerFacts } from '../server-facts.js';
-import { findDataStorage } from '../storage.js';
+import { findDataStorage, findFreeSuffix } from '../storage.js';
 import { serviceOf } from '../definition/config-source.js';
 import { appliesVariables, quoteForCompose } from '../suggest-change.js';
 import { formatList } from '../../../runtime/text/plural.js';
@@ -180,9 +180,10 @@ function planSnapshotRepair(server: ServerFacts): (LostSnapshots & { readonly fi
   if (isMounted(found)) return { ...lost, fixes: suggestFolders(server, found.path, logs.path) };
   const { mountPoint } = data;
   if (mountPoint === logs.mountPoint || found.subfolder !== data.subfolder) return undefined;
-  // The server gets a copy, because the volume may belong to another one. No existing volume has the name of that copy.
+  // The server gets a copy, because the volume may belong to another one.
   const name = labelOf(server);
-  const volume = `${name}-from-${formatVolume(found.volume)}`;
+  const usualName = `${name}-from-${formatVolume(found.volume)}`;
+  const volume = usualName + findFreeSuffix(server, [usualName]);
   const source = { mount: ['--volume', `${found.volume}:/old:ro`], path: '/old' };
   return { ...lost, fixes: [suggestNewVolume(server, { name, source, volume, mountPoint })] };
 }

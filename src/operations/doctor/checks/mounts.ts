@@ -22,7 +22,7 @@ import { suggestFolders } from './missing-data.js';
 const explains: readonly FindingName[] = [...OUTAGE_SYMPTOMS, 'copies', 'one-ensemble', 'same-data', 'persistence'];
 
 export const checkMounts: OptionalCheck = (facts) => {
-  const shared = reportSharedFolders(facts.servers);
+  const shared = reportSharedFolders(facts.servers) ?? reportOutsiders(facts.servers);
   if (shared) return shared;
   const finding = checkEachServer(checkOwnFolders)(facts);
   return finding.status === 'pass' || facts.servers.length === 0 ? undefined : finding;
@@ -49,18 +49,38 @@ function reportSharedFolders(servers: readonly ServerFacts[]): Finding | undefin
   const sharers = [...new Set(shared.map(({ server }) => server))];
   const sources = formatList(new Set(shared.map(describeSource)));
   const cause = `${formatList(sharers.map(labelOf))} share ${sources}, so they write to the same files`;
-  const mountPoints = formatList(new Set(shared.flatMap(({ mountPoint }) => mountPoint ?? [])));
-  return ranked(fail(cause, ...suggestSeparating(sharers, mountPoints)), { rank: 'data', explains });
-}
-
-function suggestSeparating(sharers: readonly ServerFacts[], mountPoints: string): Suggestion[] {
   const owners = sharers.filter((server) => findActualId(server) === (findExpectedId(server) ?? NaN));
   const owner = owners.length === 1 && owners[0] ? labelOf(owners[0]) : 'one of them';
+  const separation = { names: sharers.map(labelOf), owner, folders: shared };
+  return ranked(fail(cause, ...suggestSeparating(sharers, separation)), { rank: 'data', explains });
+}
+
+/** Reports a server outside the target that runs on the same files. A stopped one may be a leftover. */
+function reportOutsiders(servers: readonly ServerFacts[]): Finding | undefined {
+  const server = servers.find(({ sharers }) => sharers?.some(({ isRunning }) => isRunning));
+  if (!server?.sharers) return undefined;
+  const others = server.sharers.map(({ name }) => name).sort();
+  const cause = `${labelOf(server)} shares a data folder with ${formatList(others)}, so they write to the same files`;
+  const id = setupOf(server)?.myId;
+  const owner = id === undefined ? 'one of them' : `the member with the id ${id}`;
+  const separation = { names: [labelOf(server), ...others], owner, folders: listFolders(server) };
+  return ranked(fail(cause, ...suggestSeparating([server], separation)), { rank: 'data', explains });
+}
+
+interface Separation {
+  /** The containers that share the folders, and a description of the one that keeps them. */
+  readonly names: readonly string[];
+  readonly owner: string;
+  readonly folders: readonly FolderStorage[];
+}
+
+function suggestSeparating(servers: readonly ServerFacts[], { names, owner, folders }: Separation): Suggestion[] {
+  const mountPoints = formatList(new Set(folders.flatMap(({ mountPoint }) => mountPoint ?? [])));
   const save = advice`Save the znodes, because the files may be damaged: ${cmd`zkd znode export / znodes.jsonl`}`;
   return [
-    ...(sharers.some(isAvailable) ? [save] : []),
-    cmd`docker stop ${sharers.map(labelOf)}`,
-    `Change no file there, and leave the present mounts to ${owner}. Give ${pluralize(sharers.length - 1, 'the other', 'each of the others')} new, empty volumes of its own at ${mountPoints}`,
+    ...(servers.some(isAvailable) ? [save] : []),
+    cmd`docker stop ${names}`,
+    `Change no file there, and leave the present mounts to ${owner}. Give ${pluralize(names.length - 1, 'the other', 'each of the others')} new, empty volumes of its own at ${mountPoints}`,
     'Start the server that has kept the files first. Then recreate the others one at a time, because empty servers can elect each other',
   ];
 }

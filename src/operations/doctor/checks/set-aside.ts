@@ -45,10 +45,10 @@ const suggestNewFolders = (server: ServerFacts, folders: readonly string[]): Sug
 
 /** Returns the precaution for a step that changes files which another container may use. */
 export function warnAboutSharers(server: ServerFacts): Suggestion[] {
-  const { volumeSharers = [] } = server;
-  if (volumeSharers.length === 0) return [];
+  const names = formatList((server.sharers ?? []).map(({ name }) => name));
+  if (names === '') return [];
   return [
-    `${labelOf(server)} shares a volume with ${formatList(volumeSharers)}. Before you change any file, run the doctor for all of them together`,
+    `${labelOf(server)} shares a data folder with ${names}. Before you change any file, leave that folder to the member with the id in its myid, and give each of the others new, empty volumes of its own`,
   ];
 }
 

@@ -1,5 +1,4 @@
 /** Suggests how to change and recreate the services of docker compose, and how to keep their data. Pure. */
-import { posix } from 'node:path';
 import { advice, cmd, joinSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { composeCommand, type ComposeService } from '../../../servers/access/index.js';
 import { describeServices } from '../../../servers/images/index.js';
@@ -7,7 +6,13 @@ import { isAvailable, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { quoteForCompose } from '../suggest-change.js';
 import { serviceOf } from './config-source.js';
-import { listFoldersToMove, losesDataWithContainer, type VolatileFolder } from '../storage.js';
+import {
+  findFreeSuffix,
+  listFoldersToMove,
+  losesDataWithContainer,
+  requireNoFiles,
+  type VolatileFolder,
+} from '../storage.js';
 import { formatList } from '../../../runtime/text/plural.js';
 
 const SAVE_APPLICATION_FILES =
@@ -38,10 +43,10 @@ export function applyWithCompose(fix: Suggestion, servers: readonly ServerFacts[
  */
 export function suggestNamedVolumes(server: ServerFacts): Suggestion | undefined {
   const service = serviceOf(server);
-  const moves = listFoldersToMove(server).map((source) => ({
-    source,
-    volume: `${service?.project}-${service?.service}${source.target.replaceAll(/\W+/g, '-')}`,
-  }));
+  const moves = listFoldersToMove(server).map((source) => {
+    const usualName = `${service?.project}-${service?.service}${source.target.replaceAll(/\W+/g, '-')}`;
+    return { source, volume: usualName + findFreeSuffix(server, [usualName]) };
+  });
   if (!service || moves.length === 0) return undefined;
   const mounts = formatList(moves.map(({ source, volume }) => quoteForCompose(`${volume}:${source.target}`)));
   const declarations = formatList(moves.map(({ volume }) => `"${volume}: {external: true}"`));
@@ -55,12 +60,11 @@ export function suggestNamedVolumes(server: ServerFacts): Suggestion | undefined
   return advice`${edit}${precaution}. Then copy the data: ${composeCommand(service, 'stop', service.service)} && ${commands}`;
 }
 
-function copyToVolume(server: ServerFacts, { folder, target, place }: VolatileFolder, volume: string): Suggestion {
+function copyToVolume(server: ServerFacts, { target, place }: VolatileFolder, volume: string): Suggestion {
   const name = labelOf(server);
   const read = place === 'memory' ? cmd`docker exec ${name} tar -cC ${target} .` : cmd`docker cp ${name}:${target}/. -`;
-  const copy = posix.join('/to', posix.relative(target, folder));
-  // The second mkdir fails if the volume already has data. tar gives the folders their owners.
-  const script = [cmd`mkdir -p ${copy}`, cmd`mkdir ${copy}/version-2`, 'tar -xC /to'].join(' && ');
+  // tar gives the folders their owners.
+  const script = `${requireNoFiles('/to/*')}; tar -xC /to`;
   const image = server.runtime?.container?.image ?? [];
   return advice`${read} | ${cmd`docker run --rm -i -u 0 -v ${volume}:/to --entrypoint sh ${image} -c ${script}`}`;
 }

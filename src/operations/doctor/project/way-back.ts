@@ -12,7 +12,7 @@ import { formatVolume } from '../causes/storage.js';
 import type { Facts } from '../facts.js';
 import { labelOf, setupOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
-import { findStorage } from '../storage.js';
+import { findStorage, requireNoFiles } from '../storage.js';
 import { quoteForCompose } from '../suggest-change.js';
 import type { Candidate } from './tree-outline.js';
 import { describeFiles, serviceNameOf } from './wrong-address.js';
@@ -86,10 +86,7 @@ function planMember(server: ServerFacts, earlier: Candidate, isAlone: boolean): 
 const listMounts = ({ data, logs }: Member): Mount[] => (data.volume === logs.volume ? [data] : [data, logs]);
 const formatMount = ({ volume, mountPoint }: Mount): string => `${volume}:${mountPoint}`;
 
-/**
- * All members get the same files, so any of them may win the election. They derive their epoch from those files.
- * The second mkdir fails on a volume that has data, so a second run overwrites nothing.
- */
+/** All members get the same files, so any of them may win the election. They derive their epoch from those files. */
 function suggestCopy({ snapshots, logs }: Candidate, members: readonly Member[], image: string): Suggestion {
   const mounts = members.flatMap((member) =>
     KINDS.flatMap((kind) => {
@@ -102,16 +99,14 @@ function suggestCopy({ snapshots, logs }: Candidate, members: readonly Member[],
   const oldLogs = asShellWord(posix.join('/old/logs', logs.subfolder, VERSION_FOLDER));
   const hasBase = members.some((member) => member.data.base ?? member.logs.base);
   const steps = [
-    `mkdir -p ${data} ${newLogs}`,
-    `mkdir ${data}/version-2`,
     ...(hasBase ? ['cp -a "/base/${PWD##*/}/." .', `rm -f ${data}/version-2/* ${newLogs}/version-2/*`] : []),
-    `mkdir -p ${newLogs}/version-2`,
+    `mkdir -p ${data}/version-2 ${newLogs}/version-2`,
     ...(hasSnapshots(snapshots) ? [`cp -p ${oldData}/snapshot.* ${data}/version-2`] : []),
     `cp -p ${oldLogs}/log.* ${newLogs}/version-2`,
     `basename "$member" >${data}/myid`,
     `chown -R "$(stat -c %u:%g ${oldData})" ${data} ${newLogs}`,
   ];
-  const script = `for member in /new/*; do cd "$member" || exit; ${steps.join('; ')}; done`;
+  const script = `${requireNoFiles('/new/*/*/*')}; for member in /new/*; do cd "$member" || exit; ${steps.join('; ')}; done`;
   const sources = [`${snapshots.volume}:/old/data:ro`, `${logs.volume}:/old/logs:ro`];
   const flags = [...sources, ...mounts].flatMap((mount) => ['-v', mount]);
   return cmd`docker run --rm --user 0 ${flags} --entrypoint sh ${image} -ec ${script}`;

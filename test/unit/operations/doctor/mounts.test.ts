@@ -1,12 +1,11 @@
 /** The doctor checks the mounts of a container before it advises a change of files. */
 import { describe, expect, it } from 'vitest';
-import type { Engine } from '../../../../src/engine/index.js';
+import type { ContainerDetails, Engine } from '../../../../src/engine/index.js';
 import { suggestOwnership } from '../../../../src/operations/doctor/causes/obstacles.js';
 import { suggestResync } from '../../../../src/operations/doctor/checks/set-aside.js';
-import { examineSharers } from '../../../../src/operations/doctor/examine/examine-volumes.js';
+import { examineSharers } from '../../../../src/operations/doctor/examine/examine-sharers.js';
 import { createReport, type ServerFacts } from '../../../../src/operations/doctor/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
-import { FakeEngine } from '../../../fakes/fake-engine.js';
 import { DOWN, factsWith, HEALTHY, inside, RUNTIME } from '../../../support/doctor-facts.js';
 
 const IMAGE = 'zookeeper';
@@ -94,16 +93,55 @@ describe('a wrong myid', () => {
     expect(steps).toContain('Mount a file of its own that contains 2');
     expect(steps).not.toContain('docker cp');
   });
+});
 
-  it('is not written to a volume that a server outside the target uses', async () => {
-    const engine = new FakeEngine();
-    engine.addImage(IMAGE);
-    const mounts = [{ volume: 'data', target: '/data' }];
-    await engine.startContainer(await engine.createContainer({ name: 'zoo1', image: IMAGE, mounts }));
+describe('a container outside the target', () => {
+  const MEMBER = { name: 'zoo1', hostname: 'zoo1' };
+  const HOST_FOLDER = { '/data': '/srv/zk' };
+  type Other = Partial<ContainerDetails>;
+
+  /** Examines a server beside a container that has the same mounts, unless stated. */
+  async function examineBeside(server: ServerFacts, other: Other) {
+    const { volumes, bindMounts, mountSources } = server.runtime?.container ?? {};
+    const defaults = { image: IMAGE, labels: {}, env: {}, networkAliases: {}, command: ['zkServer.sh'] };
+    const own = { ...defaults, id: 'zoo2', name: 'zoo2', state: 'running', volumes, bindMounts, mountSources };
+    const containers = [own, { ...own, id: 'other', name: 'other', ...other }];
+    const engine = {
+      listContainers: async () => containers,
+      findContainer: async (key: string) => containers.find(({ id }) => id === key),
+    } as unknown as Engine;
     const queryEngine = <T>(query: (engine: Engine) => Promise<T>) => query(engine);
-    const { steps } = examine(...(await examineSharers([serverWith(2, SHARED)], { queryEngine })));
-    expect(steps).toContain('zoo2 shares a volume with zoo1');
+    return examine(...(await examineSharers([server], { queryEngine })));
+  }
+
+  it.each<[string, Record<string, string>, Other]>([
+    ['a server on its volume', SHARED, { name: 'zoo1' }],
+    ['a member on its folder of the host', HOST_FOLDER, MEMBER],
+    ['a member with another release', HOST_FOLDER, { ...MEMBER, image: `${IMAGE}:3.8` }],
+    ['a stopped member', SHARED, { ...MEMBER, state: 'exited' }],
+  ])('prevents the write of a myid if it is %s', async (_, mounts, other) => {
+    const { steps } = await examineBeside(serverWith(2, mounts), other);
+    expect(steps).toContain('zoo1');
     expect(steps).not.toContain('docker cp');
+  });
+
+  it.each<[string, Other]>([
+    ['a stopped predecessor', { state: 'exited', hostname: 'zoo2' }],
+    ['a sidecar with the same image', { command: ['backup.sh'] }],
+    ['a member on another folder', { ...MEMBER, mountSources: { '/data': '/srv/other' } }],
+    ['a member on a subfolder', { ...MEMBER, env: { ZOO_DATA_DIR: '/data/1' } }],
+  ])('is ignored if it is %s', async (_, other) => {
+    const { steps, status } = await examineBeside(serverWith(2, HOST_FOLDER), other);
+    expect([status, steps]).toEqual([undefined, expect.stringContaining('docker cp myid')]);
+  });
+
+  it.each([
+    ['running', 'fail'],
+    ['exited', undefined],
+  ] as const)('that is a %s member on the folder of a healthy server has the result %s', async (state, expected) => {
+    const { processFacts, runtime } = serverWith(2, HOST_FOLDER);
+    const server = { ...HEALTHY, settings: new Map(), processFacts, runtime };
+    expect((await examineBeside(server, { ...MEMBER, state })).status).toBe(expected);
   });
 });
 

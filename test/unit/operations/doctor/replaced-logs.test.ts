@@ -1,5 +1,5 @@
 /** The doctor reports servers that have started without their transaction logs, and only previews their restore. */
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -50,6 +50,53 @@ describe('a server that has started without its logs', () => {
     expect(cures.at(-1)).toMatch(/^Take this step last.* --volume zoo1-datalog:\/datalog/);
   });
 
+  it('gets a preview of a named volume that it no longer mounts, and no copy into that', async () => {
+    await world.leaveVolume('zoo1-datalog', 0, ['log.1']);
+    const { cures } = await examine();
+    expect(cures).toEqual([
+      expect.stringContaining('--from-volume zoo1-datalog --lost-writes'),
+      expect.stringContaining('--volume zoo1-datalog-2:/copy'),
+    ]);
+  });
+
+  it('gets a copy that fails if the new volume has files by then', async () => {
+    const [, script = ''] = / -c '(.*?)'/.exec((await examine()).cures.join()) ?? [];
+    const cwd = await mkdtemp(join(tmpdir(), 'zkd-advice-'));
+    onTestFinished(() => rm(cwd, { recursive: true }));
+    for (const folder of ['datalog', 'copy']) await mkdir(join(cwd, folder));
+    const copyLog = async (content: string): Promise<unknown> => {
+      await writeFile(join(cwd, 'datalog/log.1'), content);
+      const localScript = script.replaceAll(/ \/(datalog|copy)/g, ' $1');
+      return (await execa('sh', ['-c', localScript], { cwd, reject: false })).exitCode;
+    };
+    expect([await copyLog('old'), await copyLog('new')]).toEqual([0, 1]);
+    expect(await readFile(join(cwd, 'copy/log.1'), 'utf8')).toBe('old');
+  });
+
+  it.each([1, 3])('still fails after a recreation that keeps the anonymous volumes, with %i members', async (size) => {
+    world.members = size;
+    world.containers = [0, 1, 2].map((index) => ({ startedMs: index * 4000, recreatedMs: 4e6 + index * 60_000 }));
+    await world.leaveLog(0);
+    const { status, message, previewed } = await examine();
+    expect([status, previewed]).toEqual(['fail', [volumeOf(0)]]);
+    expect(message).toContain('at 2023-11-14 23:53:13 UTC');
+  });
+
+  it('still fails after that recreation if the engine reports it as the creation of the volume', async () => {
+    world.containers = [{ recreatedMs: 4e6, volumesMs: 4e6 }];
+    expect((await examine()).status).toBe('fail');
+  });
+
+  const FIRST_START_MS = startOf(0) - startOf(CURRENT);
+  it.each<[string, RunningContainer]>([
+    ['its first start has created the folders in two seconds', { startedMs: FIRST_START_MS + 1000 }],
+    ['the volume of the logs is as old as the snapshots', { volumesMs: FIRST_START_MS }],
+    ['its logs are older than the last change of their folder', { firstLogged: { zxid: 1n, atMs: FIRST_START_MS } }],
+  ])('is not assumed after a recreation if %s', async (_, container) => {
+    world.containers = [{ recreatedMs: 4e6, volumesMs: 4e6, ...container }];
+    expect((await examine()).message).not.toContain('without the transaction logs');
+  });
+
   it('has no file of a candidate read', async () => {
     await world.leaveLog(0);
     await examine();
@@ -64,7 +111,7 @@ it('members that have lost their logs share one cause, and get named volumes one
   expect(causes).toEqual([expect.stringMatching(/^zoo1, zoo2, zoo3: /)]);
   expect(nextSteps).toHaveLength(4);
   expect(nextSteps.map((step) => step.startsWith('Skip this candidate if'))).toEqual([false, true, true, false]);
-  expect(nextSteps[3]).toMatch(/ cp zookeeper -a \/datalog\/\. .*NAME-datalog:\/datalog .* zoo3, one at a time/);
+  expect(nextSteps[3]).toMatch(/ cp -a \/datalog\/\. .*NAME-datalog:\/datalog .* zoo3, one at a time/);
 });
 
 describe('the snapshot of a preview', () => {
