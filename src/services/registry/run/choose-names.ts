@@ -11,11 +11,17 @@ import { RUN_LABEL } from '../records/ownership.js';
 import { containerNames, type RunRequest } from './run-plan.js';
 import { writableSources } from './writable-sources.js';
 
+export interface NameObstacle {
+  readonly cause: string;
+  /** Replaces the usual suggestions, if another name or a removal would do harm. */
+  readonly remedy?: string;
+}
+
 export interface NameChoice {
   /** The prefix of the numbered names, if it is not the service's name. */
   readonly series?: string;
   /** Why the containers do not get other names, although another ensemble has the default ones. */
-  readonly obstacle?: string;
+  readonly obstacle?: NameObstacle;
 }
 
 /** Whether zkd may choose the names. That needs the name of a managed ensemble. */
@@ -37,10 +43,12 @@ export async function chooseNames(
   if (own.some((container) => defaultNameOf(container) !== undefined)) return { series };
   const holders = await selectOfOtherEnsembles(selectHolders(request, all), request, engine);
   if (holders.length === 0) return {};
+  const sharing = await findOtherWriter(request, [...new Set([...holders, ...ofService])], engine);
+  if (sharing !== undefined)
+    return { obstacle: { cause: sharing, remedy: 'Run the same command with another --volume' } };
   const neighbour = holders.find(({ labels }) => labels[SERVICE_LABEL.network] === network);
-  if (neighbour) return { obstacle: `clients on network "${network}" would reach ${neighbour.name} by its name` };
-  const obstacle = await findOtherWriter(request, [...new Set([...holders, ...ofService])], engine);
-  return obstacle === undefined ? { series } : { obstacle };
+  if (!neighbour) return { series };
+  return { obstacle: { cause: `clients on network "${network}" would reach ${neighbour.name} by its name` } };
 }
 
 /** Selects the containers with a desired name, or with one that a later scaling would need. */

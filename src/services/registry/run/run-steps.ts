@@ -9,6 +9,7 @@ import { describeLostNetwork } from '../records/lost-network.js';
 import { belongsElsewhere } from '../records/container-owner.js';
 import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
 import { digest } from '../../../runtime/digest.js';
+import type { NameObstacle } from './choose-names.js';
 import { baseNameOf, CONNECTION_KEY, containerNames, settingDigests, settingsOf, type RunRequest } from './run-plan.js';
 
 export type RunAction = 'created' | 'started' | 'reconnected' | 'kept';
@@ -115,12 +116,12 @@ export function nameConflictError(
   conflicts: readonly Conflict[],
   suggestions: readonly Suggestion[] = [],
   otherOwners: ReadonlyMap<string, string | undefined> = new Map(),
-  obstacle?: string,
+  obstacle?: NameObstacle,
 ): ZkdError {
   const lines = conflicts.map((conflict) => describeConflict(conflict, otherOwners.get(conflict.container)));
-  if (obstacle !== undefined) lines.push(`The new containers do not get other names, because ${obstacle}`);
+  if (obstacle !== undefined) lines.push(`The new containers do not get other names, because ${obstacle.cause}`);
   return new ZkdError('conflict', lines.join('\n'), {
-    suggestions: ['--name ANOTHER', ...suggestions],
+    suggestions: obstacle?.remedy === undefined ? ['--name ANOTHER', ...suggestions] : [obstacle.remedy],
     details: { reason: 'name-taken', conflicts },
   });
 }

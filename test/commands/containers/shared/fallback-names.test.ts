@@ -89,6 +89,12 @@ describe('replicas', () => {
     expect(await world.listNames()).toEqual(['web-1', 'web-2']);
   });
 
+  it('that would share a volume get only the suggestion to use another one', async () => {
+    await world.a.succeed(`${RUN} --volume data:/data`);
+    const { stdout } = await world.b.run(`${RUN} --volume data:/data --json`);
+    expect(JSON.parse(stdout)).toMatchObject({ error: { suggestions: [expect.stringContaining('--volume')] } });
+  });
+
   it('get other names if they only read a shared volume', async () => {
     await world.a.succeed(`${RUN} --volume data:/data`);
     await world.b.succeed(`${RUN} --volume data:/data:ro`);
