@@ -3,8 +3,9 @@ import { createHash } from 'node:crypto';
 import { createPortCheck } from '../../cluster/index.js';
 import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { hasCode, ZkdError } from '../../errors.js';
-import { cmd } from '../../runtime/text/suggestion.js';
-import { readCreationSettings, type Publication } from './model/settings.js';
+import { advice, cmd, type Advice } from '../../runtime/text/suggestion.js';
+import { DEFAULT_ROOT } from '../registry/index.js';
+import { DEFAULT_ADDRESS, formatPublication, readCreationSettings, type Publication } from './model/settings.js';
 import type { Balancer } from './observe.js';
 import type { UpRequest } from './up-request.js';
 
@@ -56,6 +57,18 @@ async function findFreePort(
 /** Lists the ports of all balancers, because a stopped one will need its port again. */
 const listPorts = (containers: readonly ContainerSummary[]): number[] =>
   containers.flatMap((container) => readCreationSettings(container)?.publish?.port ?? []);
+
+/** Suggests the command that moves a balancer from a port that is in use to a free one with the same address. */
+export function adviseOnFreePort({ name, creation: { service, registry, publish } }: Balancer): Advice {
+  const { cluster, connect, root } = registry;
+  const clusterFlag = cluster === null ? [] : ['--cluster', cluster];
+  const target = connect === null ? clusterFlag : ['--connect', connect];
+  const rootFlag = root === DEFAULT_ROOT ? [] : ['--root', root];
+  const address = publish?.address ?? DEFAULT_ADDRESS;
+  const desired = address === DEFAULT_ADDRESS ? 'auto' : formatPublication({ address, port: 'auto' });
+  const command = cmd`zkd lb up ${service} --name ${name} ${target} ${rootFlag} --publish ${desired}`;
+  return advice`To move the balancer to a free port: ${command}`;
+}
 
 export function otherHostError(address: string, port: number | 'auto', cause: unknown): ZkdError {
   return new ZkdError('usage', `${address} is not an address of the engine's host`, {

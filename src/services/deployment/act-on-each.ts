@@ -2,6 +2,7 @@
 import type { ContainerSummary } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { step, type StepObserver } from '../../runtime/step-observer.js';
+import { uniqueSuggestions } from '../../runtime/text/suggestion.js';
 import type { FailedContainer } from '../registry/index.js';
 
 interface StepContext {
@@ -34,9 +35,10 @@ export async function actOnEach<Container extends ContainerSummary>(
   if (leaseLoss) throw leaseLoss;
   const failed = Array.from(errors, ([name, error]): FailedContainer => ({ name, error: messageOf(error) }));
   const lines = failed.map(({ name, error }) => `  ${name}: ${error}`);
+  const remedies = causes.flatMap((error) => (error instanceof ZkdError ? error.suggestions : []));
   throw new ZkdError('partial', [`Some containers failed to ${verb}:`, ...lines].join('\n'), {
     cause: causes[0],
-    suggestions: ['Run the same command again'],
+    suggestions: uniqueSuggestions([...remedies, 'Run the same command again']),
     details: { containers: containers.map(({ name }) => name).filter((name) => !errors.has(name)), failed },
   });
 }

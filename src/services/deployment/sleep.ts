@@ -1,13 +1,13 @@
 /** Puts the services of an ensemble to sleep and wakes them, for `--services` of `cluster stop` and `cluster start`. */
 import type { ActionContext } from '../../action-context.js';
 import { isUp, shutDownContainer, type ContainerDetails, type ContainerSummary } from '../../engine/index.js';
-import { hasReason } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { settleAll } from '../../runtime/async/settle-all.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice } from '../../runtime/text/suggestion.js';
 import { inspectAll } from '../../servers/access/index.js';
-import { waitForHaproxy } from '../balancer/index.js';
+import { adviseOnFreePort, asBalancer, waitForHaproxy } from '../balancer/index.js';
 import { DEFAULT_ROOT, OWNER_LABEL, ownerOf, SERVICE_LABEL, withNeighbours } from '../registry/index.js';
 import { adviseOnRollout, BEING_REPLACED } from '../serving/index.js';
 import { actOnEach } from './act-on-each.js';
@@ -44,32 +44,44 @@ export async function putServicesToSleep(cluster: string, context: ActionContext
 async function putToSleep({ id }: ContainerSummary, { engine, signal }: ActionContext): Promise<void> {
   const container = await engine.findContainer(id);
   if (!container || !isUp(container)) return;
-  // The mark comes first, so that no container is forgotten if zkd is killed. A job is removed when it stops.
-  if (!container.autoRemove) await markAsleep(engine, container);
+  // A job is removed when it stops, and somebody has taken a paused container out of service deliberately.
+  const shouldWake = !container.autoRemove && container.state !== 'paused';
+  // The mark comes first, so that no container is forgotten if zkd is killed.
+  if (shouldWake) await markAsleep(engine, container);
   await unlessAborted(shutDownContainer(engine, container), signal);
   const stopped = await engine.findContainer(id);
   // A restart policy may have begun another run in between.
-  if (stopped && stopped.startedAt !== container.startedAt) await markAsleep(engine, stopped);
+  if (shouldWake && stopped && stopped.startedAt !== container.startedAt) await markAsleep(engine, stopped);
 }
 
 /** Starts the containers that {@link putServicesToSleep} has stopped. It needs no ZooKeeper, and is safe to repeat. */
 export async function wakeServices(cluster: string, timeoutMs: number, context: ActionContext): Promise<WokenServices> {
-  const { engine, signal } = context;
+  const { engine } = context;
   const found = await findEnsembleServices(cluster, engine);
   const balancers = await inspectAll(engine, found.balancers);
   const all = [...found.replicas, ...balancers];
   const selected = await selectAwake(all, context);
   const toStart = selected.filter(needsStart);
-  await actOnEach(toStart, 'start', context, async (container) => {
-    await startContainer(container, engine);
-    if (balancers.includes(container))
-      await waitForHaproxy(engine, container.name, container.id, { timeoutMs, signal });
-  });
+  await actOnEach(toStart, 'start', context, (container) =>
+    balancers.includes(container) ? wakeBalancer(container, timeoutMs, context) : startContainer(container, engine),
+  );
   return {
     started: namesOf(toStart),
     leftStopped: namesOf(all.filter((container) => !isUp(container) && !selected.includes(container))),
     replicas: found.replicas.filter((container) => selected.includes(container)),
   };
+}
+
+async function wakeBalancer(container: ContainerDetails, timeoutMs: number, context: ActionContext): Promise<void> {
+  const { engine, signal } = context;
+  try {
+    await startContainer(container, engine);
+  } catch (error) {
+    const balancer = asBalancer(container);
+    if (!balancer || !(error instanceof ZkdError) || !hasReason(error, 'port-taken')) throw error;
+    throw error.with({ suggestions: [...error.suggestions, adviseOnFreePort(balancer)] });
+  }
+  await waitForHaproxy(engine, container.name, container.id, { timeoutMs, signal });
 }
 
 /** Selects the containers that are running or asleep. One that is paused stays so, because no stop has paused it. */

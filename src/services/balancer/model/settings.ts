@@ -100,11 +100,12 @@ export const DEFAULTS: LiveSettings = {
   slots: 16,
 };
 export const MAX_SLOTS = 4096;
+export const DEFAULT_ADDRESS = '127.0.0.1';
 
 /** Parses `PORT`, `ADDRESS:PORT` or `[ADDRESS]:PORT`. PORT may be `auto`. The default address is 127.0.0.1. */
 export function parsePublication(input: string): DesiredPublication {
   const [, bracketed, plain, portText = ''] = /^(?:(?:\[([^\]]*)\]|([^:]*)):)?(\d{1,5}|auto)$/.exec(input) ?? [];
-  const address = bracketed ?? plain ?? '127.0.0.1';
+  const address = bracketed ?? plain ?? DEFAULT_ADDRESS;
   const port = portText === 'auto' ? portText : Number(portText);
   const isValidPort = port === 'auto' || (port >= 1 && port <= 65_535);
   const isValidAddress = bracketed === undefined ? isIP(address) === 4 : isIP(address) === 6;
@@ -117,7 +118,7 @@ export function parsePublication(input: string): DesiredPublication {
   return { address, port };
 }
 
-export const formatPublication = ({ address, port }: Publication): string =>
+export const formatPublication = ({ address, port }: DesiredPublication): string =>
   isIP(address) === 6 ? `[${address}]:${port}` : `${address}:${port}`;
 
 /**

@@ -193,6 +193,26 @@ describe('cluster stop --services and cluster start --services', () => {
     expect(await listNames('running')).toEqual(['zkd-lb-web', 'zkd-zk-1']);
   });
 
+  it('do not wake a container that was paused', async () => {
+    await world.engine.pauseContainer('web-2');
+    await world.succeed('cluster:stop zk --services');
+    expect(await documentOf('cluster:start zk --services')).toMatchObject({ services: { leftStopped: ['web-2'] } });
+    expect(await listNames('exited')).toEqual(['web-2']);
+  });
+
+  it("suggest a command that moves a balancer whose port was taken, and keeps the port's address", async () => {
+    await world.succeed('lb:up api --name edge --root /other --publish 0.0.0.0:18080');
+    await world.succeed('cluster:stop zk --services');
+    const ports = [{ containerPort: 80, hostAddress: '0.0.0.0', hostPort: 18_080 }];
+    await world.engine.startContainer(await world.engine.createContainer({ name: 'rival', image: 'web:1', ports }));
+    const repair = 'up api --name edge --cluster zk --root /other --publish 0.0.0.0:auto';
+    const { exitCode, stderr } = await world.run('cluster:start zk --services');
+    expect([exitCode, stderr]).toEqual([9, expect.stringContaining(`zkd lb ${repair}\n`)]);
+    await world.succeed(`lb:${repair}`);
+    await world.succeed('cluster:start zk --services');
+    expect(await listNames('exited')).toEqual([]);
+  });
+
   it('forget no container if the stop fails halfway', async () => {
     world.engine.onStop = ({ name }) => {
       if (name === 'zkd-lb-web') world.engine.failNext('stopContainer', new Error('The device is busy'));
