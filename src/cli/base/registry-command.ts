@@ -58,7 +58,7 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
     return ensureAgent({ ...need, target, cluster, session }, this.agentHost);
   }
 
-  /** Returns the name of the ensemble's own replica if this is its default name, and otherwise the name itself. */
+  /** Returns the name of the ensemble's own container if this is its default name, or else the name itself. */
   protected readonly findOwnName = async (name: string): Promise<string> => {
     if (!mayBeDefaultName(name)) return name;
     const target = await this.targets.first();

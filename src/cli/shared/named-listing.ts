@@ -21,7 +21,7 @@ interface NamedQuery {
   readonly minCount: number;
 }
 
-/** Returns the name of the ensemble's own replica if it has a fallback name. */
+/** Returns the name of the ensemble's own container if it has a fallback name. */
 type FindOwnName = (name: string) => Promise<string>;
 
 interface ListingContext {

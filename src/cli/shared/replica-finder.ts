@@ -68,13 +68,13 @@ export class ReplicaFinder {
     return replicas;
   }
 
-  /** Every ensemble calls its replicas by the same default names, so such a name selects no other ensemble's. */
+  /** Every ensemble uses the same default names, so such a name selects no other ensemble's container. */
   #checkOtherOwner(containers: readonly ContainerSummary[], owner: string): void {
     const { name } = this.#query;
     const finding = `${name} belongs to ${owner}`;
-    const replica = containers.find((container) => container.name === name && hasDefaultName(container));
-    if (!replica || !this.#context.runsCommand) return this.#context.output.printWarning(finding);
-    throw new ZkdError('not-found', finding, { suggestions: [adviseOnId(replica)], details: { container: name } });
+    const named = containers.find((container) => container.name === name && hasDefaultName(container));
+    if (!named || !this.#context.runsCommand) return this.#context.output.printWarning(finding);
+    throw new ZkdError('not-found', finding, { suggestions: [adviseOnId(named)], details: { container: name } });
   }
 
   /** Returns the present containers. A name that has meant a service never starts to mean a container. */

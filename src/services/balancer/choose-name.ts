@@ -2,8 +2,8 @@
 import { isLeftBehind } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
-import { awaitNameHolder, locateServers, ownershipOf } from '../registry/index.js';
-import { containerNameOf, fallbackNameOf, successorName } from './model/names.js';
+import { awaitNameHolder, balancerNameOf, locateServers, ownershipOf } from '../registry/index.js';
+import { fallbackNameOf, successorName } from './model/names.js';
 import { identityOf } from './model/settings.js';
 import { findBalancers, type Balancer } from './observe.js';
 import type { ResolvedRequest } from './resolve-request.js';
@@ -16,7 +16,7 @@ export async function withChosenName<Result>(
   work: (name: string) => Promise<Result>,
 ): Promise<Result> {
   const { cluster } = request.registry;
-  if (request.name !== undefined || cluster === null) return work(request.name ?? containerNameOf(request.service));
+  if (request.name !== undefined || cluster === null) return work(request.name ?? balancerNameOf(request.service));
   const name = await chooseName(request, cluster, context.engine);
   try {
     return await work(name);
@@ -31,7 +31,7 @@ export async function withChosenName<Result>(
 
 /** The ensemble's existing balancer keeps its name, even if the default name has become free. */
 async function chooseName(request: ResolvedRequest, cluster: string, engine: Engine): Promise<string> {
-  const defaultName = containerNameOf(request.service);
+  const defaultName = balancerNameOf(request.service);
   const fallback = fallbackNameOf(cluster, request.service);
   const balancers = await findBalancers(engine);
   const findHolder = (name: string): Balancer | undefined =>

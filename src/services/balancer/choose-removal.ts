@@ -4,9 +4,15 @@ import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { findStoppedContainers } from '../../servers/access/index.js';
-import { locateServers, ownershipOf, type RegistryIdentity, type SelectedRegistry } from '../registry/index.js';
+import {
+  balancerNameOf,
+  locateServers,
+  ownershipOf,
+  type RegistryIdentity,
+  type SelectedRegistry,
+} from '../registry/index.js';
 import { readClaim } from './claim.js';
-import { containerNameOf, defaultNameOf } from './model/names.js';
+import { defaultNameOf } from './model/names.js';
 import { describeRegistry, identityOf } from './model/settings.js';
 import { findBalancers, type Balancer } from './observe.js';
 import { balancerNotFoundError } from './remove.js';
@@ -71,7 +77,7 @@ async function findOwnFallback(
 
 /** Whether any other ensemble would call its own balancer by the same name. */
 function hasSharedName({ name, creation }: Balancer): boolean {
-  return creation.registry.cluster !== null && name === containerNameOf(creation.service);
+  return creation.registry.cluster !== null && name === balancerNameOf(creation.service);
 }
 
 async function selectInScope(engine: Engine, balancers: Balancer[], scope: RemovalScope): Promise<Balancer[]> {

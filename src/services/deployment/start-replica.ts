@@ -1,7 +1,7 @@
 /** Starts a container that was stopped, paused or disconnected, and waits until it gets requests. */
 import { hasLostNetwork, isUp, startOnNetwork, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { step } from '../../runtime/step-observer.js';
-import { aliasesOf, asBalancer } from '../balancer/index.js';
+import { asBalancer } from '../balancer/index.js';
 import {
   defaultNameOf,
   mayMissStartFiles,
@@ -21,8 +21,6 @@ function ownNetworkOf(container: ContainerDetails): string | undefined {
 
 /** A replica or a balancer with a fallback name has its default name as an alias. */
 function ownAliasesOf(container: ContainerDetails): string[] | undefined {
-  const balancer = asBalancer(container);
-  if (balancer) return aliasesOf(balancer.name, balancer.creation);
   const alias = defaultNameOf(container);
   return alias === undefined ? undefined : [alias];
 }

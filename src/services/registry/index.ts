@@ -103,6 +103,7 @@ export { checkNetwork, imageRequest, planContainers, type RunContext, type RunPr
 export { awaitNameHolder, type FailedContainer, type RunResult } from './run/apply-run.js';
 export { mayMissStartFiles, missingStartFilesError, type StartFile, type StartFileWriter } from './run/start-files.js';
 export { writableSources } from './run/writable-sources.js';
+export { balancerNameOf } from './records/balancer-names.js';
 export {
   defaultNameOf,
   fallbackName,

@@ -1,9 +1,8 @@
 /** Defines all names, labels and paths that belong to a balancer. Pure. */
-import { createHash } from 'node:crypto';
 import { BALANCER_LABEL } from '../../../cluster/index.js';
 import { joinPath } from '../../../zookeeper/index.js';
 import { invalidValue } from '../../../errors.js';
-import { fallbackName } from '../../registry/index.js';
+import { balancerNameOf, fallbackName } from '../../registry/index.js';
 
 /** Version of the label and file formats. zkd does not touch balancers with another version. */
 export const SCHEMA = '1';
@@ -47,21 +46,9 @@ export const GUARDED_BACKEND = 'guarded-servers';
 
 const CONTAINER_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,127}$/;
 
-/**
- * Derives a container name from a service name. Characters that are not allowed are replaced, and a digest keeps the
- * result unique.
- */
-export function containerNameOf(service: string): string {
-  const name = `zkd-lb-${service}`;
-  if (CONTAINER_NAME.test(name) && service.length <= 63) return name;
-  const digest = createHash('sha256').update(service).digest('hex').slice(0, 8);
-  const sanitized = service.replaceAll(/[^a-zA-Z0-9_.-]+/g, '-').slice(0, 40);
-  return `zkd-lb-${sanitized}-${digest}`;
-}
-
 /** Returns the name of a balancer whose default name another ensemble has. */
 export const fallbackNameOf = (cluster: string, service: string): string =>
-  fallbackName(cluster, containerNameOf(service));
+  fallbackName(cluster, balancerNameOf(service));
 
 interface BalancedService {
   readonly service: string;
@@ -70,7 +57,7 @@ interface BalancedService {
 
 /** Returns the name that a balancer would have without the fallback, or undefined if it has no fallback name. */
 export function defaultNameOf(name: string, { service, registry: { cluster } }: BalancedService): string | undefined {
-  return cluster !== null && name === fallbackNameOf(cluster, service) ? containerNameOf(service) : undefined;
+  return cluster !== null && name === fallbackNameOf(cluster, service) ? balancerNameOf(service) : undefined;
 }
 
 /** Returns the aliases that a balancer needs when it is connected to its network again. */
@@ -85,7 +72,7 @@ export function parseContainerName(input: string): string {
 }
 
 /** Returns the path of the lease znode that makes concurrent `lb up` commands for one balancer run one at a time. */
-export const leasePath = (engineId: string, service: string, name = containerNameOf(service)): string =>
+export const leasePath = (engineId: string, service: string, name = balancerNameOf(service)): string =>
   joinPath(joinPath('/zkd/balancers', engineId), name);
 
 /** Returns the temporary name that a new container has until it replaces the old one. */

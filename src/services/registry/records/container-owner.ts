@@ -5,6 +5,7 @@ import { inspectAll } from '../../../servers/access/index.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import type { SessionOptions, ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { AdvertiseMode } from './advertise.js';
+import { readEnsembleBalancer } from './balancer-names.js';
 import { findFilterMismatch, type ContainerFilter } from './container-filter.js';
 import { hasHostName, identifyServers, isServer, networksOf, resolveServers } from './identify-servers.js';
 import { namedServices, SERVICE_LABEL } from './labels.js';
@@ -50,11 +51,14 @@ export interface Exclusion {
 
 type OwnedContainer = ContainerSummary & Partial<Pick<ContainerDetails, 'env'>>;
 
-/** Returns the ZooKeeper for which `containers run` has created a container. Earlier releases set only the variable. */
+/**
+ * Returns the ZooKeeper for which `containers run` has created a container, or the managed ensemble of a balancer.
+ * Earlier releases of `containers run` set only the variable.
+ */
 export function ownerOf(container: OwnedContainer, selected: SelectedRegistry = {}): RegistryIdentity {
   const { neighbours } = selected;
   const { labels, env } = container;
-  if (!(RUN_LABEL in labels)) return {};
+  if (!(RUN_LABEL in labels)) return { cluster: readEnsembleBalancer(labels)?.cluster };
   const stored = parseIdentity(labels[OWNER_LABEL.cluster], env?.[CONNECT_VARIABLE]);
   const { connect } = stored;
   if (OWNER_LABEL.cluster in labels || !connect || !neighbours) return stored;

@@ -4,6 +4,7 @@
  */
 import { APP_LABEL } from '../../../cluster/index.js';
 import type { ContainerSpec, ContainerSummary, Engine } from '../../../engine/index.js';
+import { BALANCER_PREFIX, readEnsembleBalancer } from './balancer-names.js';
 import { SERVICE_LABEL } from './labels.js';
 
 type Labelled = Pick<ContainerSummary, 'name' | 'labels'>;
@@ -14,29 +15,34 @@ export const fallbackName = (cluster: string, defaultName: string): string => `$
 export const isInSeries = (name: string, series: string): boolean =>
   name.startsWith(series) && /^-\d+(\.next)?$/.test(name.slice(series.length));
 
-/** Whether the container is a replica of a managed ensemble, and has the name that any ensemble's would get. */
+/** Whether a replica or a balancer of a managed ensemble has the name that any ensemble's would get. */
 export function hasDefaultName({ name, labels }: Labelled): boolean {
+  if (name === readEnsembleBalancer(labels)?.defaultName) return true;
   const service = labels[SERVICE_LABEL.service];
   return APP_LABEL.cluster in labels && service !== undefined && isInSeries(name, service);
 }
 
-/** Returns the name that a replica would have without the fallback, or undefined for any other container. */
+/** Returns the name that a replica or a balancer would have without the fallback, if it has a fallback name. */
 export function defaultNameOf({ name, labels }: Labelled): string | undefined {
+  const balancer = readEnsembleBalancer(labels);
+  if (balancer && name === fallbackName(balancer.cluster, balancer.defaultName)) return balancer.defaultName;
   const { [APP_LABEL.cluster]: cluster, [SERVICE_LABEL.service]: service } = labels;
   if (cluster === undefined || service === undefined) return undefined;
   if (!isInSeries(name, fallbackName(cluster, service))) return undefined;
   return name.slice(fallbackName(cluster, '').length);
 }
 
-/** Returns the name of the ensemble's own replica with this default name, or else the name itself. */
+/** Returns the name of the ensemble's own container with this default name, or else the name itself. */
 export function preferOwnName(name: string, cluster: string | undefined, containers: readonly Labelled[]): string {
-  const own = containers.find((other) => other.labels[APP_LABEL.cluster] === cluster && defaultNameOf(other) === name);
-  return own?.name ?? name;
+  if (cluster === undefined) return name;
+  const own = containers.find((other) => other.name === fallbackName(cluster, name));
+  return own && defaultNameOf(own) === name ? own.name : name;
 }
 
-export const mayBeDefaultName = (name: string): boolean => /^[\w.-]+-\d+$/.test(name);
+export const mayBeDefaultName = (name: string): boolean =>
+  /^[\w.-]+$/.test(name) && (name.startsWith(BALANCER_PREFIX) || /.-\d+$/.test(name));
 
-/** Works like {@link preferOwnName}. It queries the engine only if the name can be that of a replica. */
+/** Works like {@link preferOwnName}. It queries the engine only if the name can be a default name. */
 export async function findOwnName(name: string, cluster: string | undefined, engine: Engine): Promise<string> {
   if (cluster === undefined || !mayBeDefaultName(name)) return name;
   const container = await engine.findContainer(fallbackName(cluster, name));

@@ -1,5 +1,6 @@
 /** Another ensemble on the engine has the default name of a replica or a balancer. */
 import { beforeEach, describe, expect, it } from 'vitest';
+import { balancerNameOf } from '../../../../src/services/registry/index.js';
 import { useFakeHostPorts, useRefusedConnections } from '../../../fakes/fake-host-ports.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createTwoJobWorld, type TwoJobWorld } from '../../../support/worlds/two-job-world.js';
@@ -136,6 +137,29 @@ describe('a balancer', () => {
     expect((await world.b.succeed('lb:sync zkd-lb-web')).stdout).toContain('b-zkd-lb-web');
     await world.b.succeed('lb:rm zkd-lb-web --force');
     expect(await world.listNames()).toEqual(['zkd-lb-web']);
+  });
+
+  it.each([
+    ['web', 'zkd-lb-web'],
+    ['shop:v2', balancerNameOf('shop:v2')],
+  ])('of service %s is the container that its default name selects', async (service, name) => {
+    await world.a.succeed(`lb:up ${service}`);
+    await world.b.succeed(`lb:up ${service}`);
+    world.engine.log(`b-${name}`, 'own line');
+    expect((await world.b.succeed(`containers:logs ${name}`)).stdout).toContain('own line');
+    expect((await world.a.succeed(`containers:logs ${name}`)).stdout).not.toContain('own line');
+    await world.b.succeed('config:set shop/mode live');
+    await world.b.succeed(`config:sync shop --target ${name}:/tmp/shop.env`);
+    expect(await world.engine.readFile(`b-${name}`, '/tmp/shop.env')).toBeDefined();
+    expect(await world.engine.readFile(name, '/tmp/shop.env')).toBeUndefined();
+  });
+
+  it('of another ensemble runs no command by its default name', async () => {
+    await world.a.succeed('lb:up web');
+    const finding: unknown = expect.stringContaining('zkd-lb-web belongs to ensemble "a"');
+    expect(await world.b.run('containers:exec zkd-lb-web -- true')).toMatchObject({ exitCode: 3, stderr: finding });
+    expect(await world.b.run('containers:logs zkd-lb-web')).toMatchObject({ exitCode: 0, stderr: finding });
+    expect((await world.a.succeed('containers:logs zkd-lb-web')).stderr).not.toContain('belongs to');
   });
 
   it('is not removed by its default name for another ensemble', async () => {

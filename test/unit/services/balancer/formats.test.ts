@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { parseChecks } from '../../../../src/services/balancer/haproxy/checks.js';
 import { formatConfiguration, reloadRelevantPart } from '../../../../src/services/balancer/haproxy/configuration.js';
-import { containerNameOf, parseContainerName } from '../../../../src/services/balancer/model/names.js';
+import { parseContainerName } from '../../../../src/services/balancer/model/names.js';
+import { balancerNameOf } from '../../../../src/services/registry/index.js';
 import { slotsMatch, parseMaster, parseSlots } from '../../../../src/services/balancer/haproxy/running.js';
 import { hostNamesOf, toServers } from '../../../../src/services/balancer/servers/servers.js';
 import {
@@ -319,10 +320,10 @@ describe('settings of a balancer', () => {
   });
 
   it('derive a valid container name from any service name', () => {
-    expect(containerNameOf('web')).toBe('zkd-lb-web');
+    expect(balancerNameOf('web')).toBe('zkd-lb-web');
     const odd = ['a/b', 'a b', 'ä', 'x'.repeat(200), '..'];
-    for (const service of odd) expect(parseContainerName(containerNameOf(service))).toMatch(/^zkd-lb-/);
-    expect(new Set(['a/b', 'a b', 'a-b'].map(containerNameOf)).size).toBe(3);
+    for (const service of odd) expect(parseContainerName(balancerNameOf(service))).toMatch(/^zkd-lb-/);
+    expect(new Set(['a/b', 'a b', 'a-b'].map(balancerNameOf)).size).toBe(3);
     expect(() => parseContainerName('a b')).toThrow(/^Container name "a b" is not valid/);
   });
 });
