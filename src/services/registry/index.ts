@@ -67,6 +67,7 @@ export {
   describeOtherOwner,
   findExclusion,
   ownerOf,
+  findMismatch,
   withNeighbours,
   type RivalAccess,
   type SelectedRegistry,

@@ -30,7 +30,7 @@ import {
   type ServingContext,
   type Instance,
 } from './instance.js';
-import { isAgentRunning } from './await-agent.js';
+import { hasAgentFor } from './await-agent.js';
 import { adviseOnBrokenBalancers, adviseOnInherited, findInheritedBalancers, readStates } from './balancer-guards.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
@@ -70,7 +70,8 @@ export function awaitServing(
 export async function awaitReturn(id: string, context: ServingContext): Promise<void> {
   const instance = await findVisibleInstance(id, context);
   if (!instance || isDrained(await readVisibleMarks(context), id)) return;
-  if (instance.registrations.length > 0 || (await isAgentRunning(context))) await awaitServing(instance, context);
+  if (instance.registrations.length > 0 || (await hasAgentFor(instance.container, context)))
+    await awaitServing(instance, context);
 }
 
 async function awaitReady(

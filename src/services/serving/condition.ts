@@ -11,7 +11,7 @@ import {
   hasAnnouncedRestart,
   type Marks,
 } from '../registry/index.js';
-import { isAgentRunning } from './await-agent.js';
+import { hasAgentFor } from './await-agent.js';
 import { findBalancerFailures } from './balancer-guards.js';
 import { findInstance, type ServingContext } from './instance.js';
 
@@ -92,7 +92,7 @@ export async function readCondition(
 /** Returns why a running container gets no requests. Without an agent, a missing record proves nothing. */
 async function findObstacle(container: ContainerDetails, context: ServingContext): Promise<string | undefined> {
   const { registrations } = await findInstance(container.id, context);
-  if (registrations.length === 0 && (await isAgentRunning(context))) return 'it is not registered';
+  if (registrations.length === 0 && (await hasAgentFor(container, context))) return 'it is not registered';
   const failures = await findBalancerFailures([container], context);
   return failures.get(container.id);
 }

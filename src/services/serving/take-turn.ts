@@ -5,7 +5,7 @@ import { withRollback } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { announceRestart, isDrained, isNotReady, restartMark, runUnderLease } from '../registry/index.js';
 import { describeRelease } from './abandoned-drains.js';
-import { awaitAgent, isAgentRunning } from './await-agent.js';
+import { awaitAgent, isAgentRunning, isSkippedByAgent } from './await-agent.js';
 import { awaitServing } from './await-serving.js';
 import {
   findInstance,
@@ -88,7 +88,8 @@ async function prepareDrain(
   if (!instance) return undefined;
   const { registrations } = instance;
   const isBalanced = (await readBalancerStates(instance, context)).length > 0;
-  if (!isBalanced && !needsAgent && registrations.length === 0) return undefined;
+  const getsNoRequests = !isBalanced && registrations.length === 0;
+  if (getsNoRequests && (!needsAgent || (await isSkippedByAgent(instance.container, context)))) return undefined;
   const hasPersistentRecord = registrations.some(({ session }) => session === null);
   if (needsAgent || (isBalanced && !hasPersistentRecord))
     await awaitAgent(instance.container, context, (advice) => noAgentError(name, advice));

@@ -208,6 +208,19 @@ describe('containers restart with an agent', () => {
   });
 });
 
+it.each(['restart', 'start'])('%s waits for no record that the automatic agent will not write', async (verb) => {
+  const { engine } = world;
+  await engine.createNetwork({ name: 'other', labels: {} });
+  const labels = { 'zkd.service': 'smtp', 'zkd.port': '25' };
+  await engine.startContainer(await engine.createContainer({ name: 'mail', image: 'web:1', network: 'other', labels }));
+  startAgent(world, { cluster: 'zk', isAutomatic: true });
+  await world.succeed('containers:wait web --min-instances 3');
+  if (verb === 'start') await engine.stopContainer('mail');
+  const { exitCode, stderr } = await world.run(`containers:${verb} mail --timeout 3s --no-agent`);
+  expect(exitCode, stderr).toBe(0);
+  expect(stderr).toContain('mail is not registered');
+});
+
 describe('containers restart', () => {
   it('waits only for health without an agent, and says so', async () => {
     const { exitCode, stderr } = await restart();

@@ -20,11 +20,15 @@ const MAX_CLOCK_JUMP_MS = 100;
 /** Starts an agent that runs until the end of the test. */
 export function startAgent(
   { engine, znodes }: Pick<RegistryWorld, 'engine' | 'znodes'>,
-  rules: Partial<AgentRules> = {},
+  { isAutomatic, ...rules }: Partial<AgentRules> & { readonly isAutomatic?: boolean } = {},
 ): void {
   const stop = new AbortController();
   const open = () => openFakeSession(znodes);
-  const agent = runAgent({ ...RULES, ...rules }, { engine, open, signal: stop.signal, log: () => undefined });
+  const automatic = isAutomatic ? { startedAt: '1' } : undefined;
+  const agent = runAgent(
+    { ...RULES, ...rules },
+    { engine, open, automatic, signal: stop.signal, log: () => undefined },
+  );
   // The simulated clock jumps to the next timer while a command is between two calls of a fake. Without a near timer,
   // one jump to the agent's resync or to a heartbeat would use up the time in which the command waits for the agent.
   const ticker = setInterval(() => undefined, MAX_CLOCK_JUMP_MS);
