@@ -448,6 +448,8 @@ export class FakeEngine implements port.Engine {
       );
       return {
         ...spec,
+        // Docker's adapter reports them only with the networks.
+        networkAliases: undefined,
         ...(mounts && { mounts }),
         env: { ...image.env, ...spec.env },
         labels: { ...image.labels, ...spec.labels },

@@ -1,12 +1,15 @@
 /** Describes the container that `containers run` would have made with the same flags and another image. */
 import {
   explicitAliases,
+  hasLostNetwork,
+  type ContainerDetails,
   type ContainerSpec,
   type ContainerSummary,
   type Engine,
   type Labels,
 } from '../../../engine/index.js';
 import { newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
+import { defaultNameOf } from '../records/fallback-names.js';
 import { METADATA_LABEL, SERVICE_LABEL } from '../records/labels.js';
 import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
 import { readExplicitNames } from './explicit-names.js';
@@ -47,6 +50,13 @@ function isLabelOfZkd(name: string, digests: object): boolean {
   return flag === undefined || flag in digests;
 }
 
+/** The engine forgets the aliases of a disconnected container, but its default name has to stay one. */
+function listAliases(container: ContainerDetails, network: string): string[] {
+  if (!hasLostNetwork(container, network)) return explicitAliases(container, network);
+  const alias = defaultNameOf(container);
+  return alias === undefined ? [] : [alias];
+}
+
 /**
  * Returns the specification of a container like `old` with `image`. Rejects with `refused` if a newer zkd created
  * `old`.
@@ -66,7 +76,7 @@ export async function describeSuccessor(engine: Engine, old: ContainerSummary, i
   ]);
   const { command, user, healthCheck, mounts, env = {}, labels = {}, ...rest } = withoutProxies(spec);
   const network = labels[SERVICE_LABEL.network] ?? old.networkMode;
-  const networkAliases = details ? explicitAliases(details, network) : [];
+  const networkAliases = details ? listAliases(details, network) : [];
   // An image from `docker commit` has zkd's own values too. The successor needs them with any image.
   const isConnection = (name: string): boolean => env[name] === env[CONNECT_VARIABLE];
   const imageEnv = oldImage && omit(oldImage.env ?? {}, isConnection);

@@ -53,6 +53,15 @@ describe('replicas', () => {
     expect(await world.listNames()).toEqual(['b-web-1', 'b-web-2', 'b-web-3']);
   });
 
+  it('get their aliases back in a rollout after they were disconnected', async () => {
+    await world.a.succeed(RUN);
+    world.b.startAgent();
+    await world.b.succeed(`${RUN} --wait`);
+    for (const name of ['b-web-1', 'b-web-2']) await world.engine.disconnectNetwork('zkd-b', name);
+    await world.b.succeed('containers:rollout web --image web:2 --replicas 3');
+    expect(['b-web-1', 'b-web-3'].map(aliasesOf)).toEqual([['web-1'], ['web-3']]);
+  });
+
   it('keep their names and aliases in a rollout, which also gives them to new replicas', async () => {
     await world.a.succeed(RUN);
     world.b.startAgent();
