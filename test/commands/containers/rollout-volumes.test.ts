@@ -176,13 +176,26 @@ describe('a private delivered file', () => {
     expect({ ownersAtStop, owners: listOwners() }).toEqual({ ownersAtStop: [1000, 1000], owners: [2000, 2000] });
   });
 
-  it.each([
-    ['--user 1000', 1000],
-    ['--volume shared:/data', 0],
-  ])('of a service with %s returns to the old user if the new container fails', async (settings, uid) => {
-    await prepare(settings);
+  it('returns to the old user if the new container fails', async () => {
+    await prepare('--user 1000');
     expect(await rollout('--user 2000 --env A=broken')).toMatchObject({ exitCode: 10 });
-    expect(listOwners()).toEqual([uid, uid]);
+    expect(listOwners()).toEqual([1000, 1000]);
+  });
+
+  it('that the program has given to its own user does not go to root if the new container fails', async () => {
+    await prepare('--volume shared:/data');
+    world.engine.container('web-1').files.put({ path: FILE, content: 'A=1', mode: 0o600, uid: 1000, gid: 1000 });
+    expect(await rollout('--user 1000 --env A=broken')).toMatchObject({ exitCode: 10 });
+    expect(listOwners()).toEqual([1000, 1000]);
+  });
+
+  it('that a container of another service needs makes the rollout refuse', async () => {
+    await prepare('--user 1000 --volume shared:/data');
+    await rollout('--replicas 1');
+    const worker = { name: 'worker', image: 'db:1', user: '1000', mounts: [{ volume: 'shared', target: '/data' }] };
+    await world.engine.startContainer(await world.engine.createContainer({ ...worker, network: 'bridge', labels: {} }));
+    const { exitCode, document } = await rollout('--user 2000 --order stop-first');
+    expect([exitCode, JSON.stringify(document)]).toEqual([12, expect.stringContaining('worker still needs')]);
   });
 
   it.each(['start-first', 'stop-first'])('that two users would need at once makes %s refuse', async (order) => {

@@ -3,7 +3,7 @@
  * applies to every container that has the volume.
  */
 import { posix } from 'node:path';
-import type { ContainerDetails, Engine } from '../../../engine/index.js';
+import { isUp, type ContainerDetails, type Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { inspectAll } from '../../../servers/access/index.js';
@@ -23,7 +23,7 @@ interface ReplacementIds {
 interface OwnerChange {
   readonly current: ContainerFile;
   readonly changed: ContainerFile;
-  /** The other replicas that have the same file. */
+  /** The other replicas and running containers that have the same file. */
   readonly sharers: readonly ContainerDetails[];
 }
 
@@ -33,7 +33,7 @@ export async function rejectContestedFiles(engine: Engine, ids: ReplacementIds, 
   if (!old || !next) return;
   for (const change of await listOwnerChanges(engine, old, next)) {
     const reader = await findLockedOut(engine, change, keepsOld ? [old] : []);
-    if (reader && !(await canRead(engine, next, change.current))) throw contestedError(change.current, old, reader);
+    if (reader) throw contestedError(change.current, old, reader);
   }
 }
 
@@ -73,11 +73,14 @@ async function listOwnerChanges(engine: Engine, from: ContainerDetails, to: Cont
     const current = await engine.readEntry(from.id, path);
     if (!current) continue;
     const changed = { ...current, ...(await findOwnerOfCopy(engine, current, from.id, to.id)) };
-    if (changed.uid === current.uid) continue;
+    if (changed.uid === current.uid || (await canRead(engine, to, current))) continue;
     const stored = await readStoredDeliveries(engine, service, [from, to]);
     if (stored.get(path)?.owner.uid !== undefined) continue;
-    const replicas = await inspectAll(engine, await engine.listContainers({ [SERVICE_LABEL.service]: service }));
-    const sharers = replicas.filter((other) => ![from.id, to.id].includes(other.id) && isShared(path, from, other));
+    const listed = await engine.listContainers({});
+    const others = listed.filter((other) => isUp(other) || other.labels[SERVICE_LABEL.service] === service);
+    const sharers = (await inspectAll(engine, others)).filter(
+      (other) => ![from.id, to.id].includes(other.id) && isShared(path, from, other),
+    );
     changes.push({ current, changed, sharers });
   }
   return changes;
