@@ -54,6 +54,8 @@ async function awaitHealth(
   if (kind !== 'nothing') return waitUntilHealthy(engine, { container, wasRestarted: kind === 'restart' }, delivery);
   // The program needs some time to notice the file. If it is still starting, it may also be waiting for another one.
   const running = await waitUntilHealthy(engine, { container, wasRestarted: false, ignoresHealth: true }, delivery);
-  if (effectiveHealth(container) !== 'healthy') return running;
+  const health = effectiveHealth(container);
+  const hasToRecover = delivery.isCanary && health === 'unhealthy';
+  if (health !== 'healthy' && !hasToRecover) return running;
   return waitUntilHealthy(engine, { container, wasRestarted: false }, delivery);
 }

@@ -6,7 +6,6 @@
  */
 import type { Engine } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
-import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import {
   findBalancerFailures,
@@ -103,7 +102,7 @@ class RollingDelivery {
     return this.#request.after.kind === 'nothing' && !isWorking(replica.condition) && !this.#isVictim(replica);
   }
 
-  /** Whether this very content has made a container unhealthy, and the container has not recovered since. */
+  /** Whether this very content has made a container unhealthy, and the container is unhealthy now. */
   #isVictim({ container, condition }: Replica): boolean {
     const { lastRejection, content } = this.#request;
     const hasRejected = lastRejection?.container === container && lastRejection.version === content.version;
@@ -246,8 +245,6 @@ class RollingDelivery {
     const startedAt = performance.now();
     replica.progress = 'in-flight';
     replica.outcome = await this.#deliver(replica, async (delivery) => {
-      // Without a notification, an unhealthy container would pass the check.
-      if (isCanary && delivery.after.kind === 'nothing' && this.#isVictim(replica)) throw notRecoveredError(replica);
       replica.received = await deliverIntoContainer(this.#engine, {
         ...delivery,
         isCanary,
@@ -349,11 +346,4 @@ class RollingDelivery {
 const uncheckedError = (event: string): ZkdError =>
   new ZkdError('failure', `${event} before any container was healthy with the new file`, {
     suggestions: ['If no container runs, the same command now delivers the file without a check'],
-  });
-
-const notRecoveredError = ({ container }: Replica): ZkdError =>
-  new ZkdError('failure', 'it has failed with this version of the file before, and is still unhealthy', {
-    suggestions: [
-      advice`Correct the value, or restart the container before you retry: ${cmd`docker restart ${container}`}`,
-    ],
   });

@@ -153,6 +153,19 @@ it.each([SYNC, `${SYNC} --exec reload`])(
   },
 );
 
+it('a file that was rejected before is delivered if its unhealthy replica now recovers with it', async () => {
+  onSecondTurn = () => undefined;
+  let goodContent = 'COLOR=blue\n';
+  const check = (name: string) => (fileOf(name) === goodContent ? failing.delete(name) : failHealthCheck(name));
+  const checks = setInterval(() => ALL.forEach(check), 50);
+  onTestFinished(() => clearInterval(checks));
+  expect((await world.run(SYNC)).exitCode).toBe(9);
+  goodContent = 'COLOR=red\n';
+  ALL.forEach(check);
+  await world.succeed(SYNC);
+  expect(ALL.map(fileOf)).toEqual(ALL.map(() => goodContent));
+});
+
 it('a replica that was already failing gets a file without a notification unchecked, and the status says so', async () => {
   failHealthCheck('web-3');
   onSecondTurn = () => undefined;
