@@ -38,7 +38,7 @@ function hasJoinedOldEpoch(members: readonly NewMember[]): boolean {
 }
 
 /** Returns false if its files are unknown. A purge leaves no snapshot that is older than the remaining logs. */
-export function hasAllItsLogs({ server }: NewMember): boolean {
+export function hasAllItsLogs({ server }: Pick<NewMember, 'server'>): boolean {
   const firstLogged = findFirstLoggedZxid(server);
   return snapshotsIn(listFileNames(server)).some((name) => firstLogged === undefined || zxidIn(name) < firstLogged);
 }

@@ -38,7 +38,7 @@ interface Replacement extends NewMember {
 /** A member that has kept its logs passes them on, so this returns none unless all voters may have lost them. */
 export function findReplacements(servers: readonly ServerFacts[]): Replacement[] {
   const voters = servers.filter(({ isVoter }) => isVoter);
-  const replacements = voters.flatMap((server) => findReplacement(server) ?? []);
+  const replacements = voters.flatMap((server) => findReplacement(server, voters.length === 1) ?? []);
   return replacements.length < voters.length ? [] : replacements;
 }
 
@@ -55,7 +55,7 @@ export function findSync(replacements: readonly Replacement[]): Sync {
   return replacements.every(hasAllItsLogs) ? 'no-trace' : 'likely';
 }
 
-function findReplacement(server: ServerFacts): Replacement | undefined {
+function findReplacement(server: ServerFacts, isSingle: boolean): Replacement | undefined {
   const { data, logs } = findDataStorage(server) ?? {};
   if (!data?.mountPoint || data.isAnonymous || !logs?.isAnonymous) return undefined;
   const dataSinceMs = server.processFacts?.folderTimes.get(data.folder) ?? NaN;
@@ -64,6 +64,9 @@ function findReplacement(server: ServerFacts): Replacement | undefined {
   // Compose passes an anonymous volume on to the next container, which then lacks the same writes.
   const isInherited = isBefore(logsSinceMs, containerSinceMs);
   if (isInherited && !haveLogsBegunLater(server, dataSinceMs, logsSinceMs)) return undefined;
+  // An older transaction shows a later change of the folder, unless a new member has got it from the others.
+  const hasOlderLogs = listOldestTransactions([server]).some(({ timeMs }) => timeMs < logsSinceMs);
+  if (hasOlderLogs && (isInherited || isSingle)) return undefined;
   // Some engines report the last change of a volume as its creation.
   const volumeSinceMs = Math.min(server.volumeTimes?.get(logs.volume ?? '') || Infinity, logsSinceMs);
   const createdAtMs = isInherited ? volumeSinceMs : containerSinceMs;
@@ -73,10 +76,9 @@ function findReplacement(server: ServerFacts): Replacement | undefined {
 
 const isBefore = (folderTimeMs: number, timeMs: number): boolean => folderTimeMs + ROUNDING_MS <= timeMs;
 
-/** A first start creates both folders together. A transaction that is older than its folder shows a later change. */
+/** A first start creates both folders together. After a purge, nothing shows when the logs have begun. */
 function haveLogsBegunLater(server: ServerFacts, dataSinceMs: number, logsSinceMs: number): boolean {
-  if (listOldestTransactions([server]).some(({ timeMs }) => timeMs < logsSinceMs)) return false;
-  return logsSinceMs > dataSinceMs + ROUNDING_MS;
+  return hasAllItsLogs({ server }) && logsSinceMs > dataSinceMs + ROUNDING_MS;
 }
 
 /** Returns whether all containers were replaced before any of them could have got the data from an old one. */

@@ -75,7 +75,11 @@ describe('a server that has started without its logs', () => {
 
   it.each([1, 3])('still fails after a recreation that keeps the anonymous volumes, with %i members', async (size) => {
     world.members = size;
-    world.containers = [0, 1, 2].map((index) => ({ startedMs: index * 4000, recreatedMs: 4e6 + index * 60_000 }));
+    world.containers = [0, 1, 2].map((index) => ({
+      startedMs: index * 4000,
+      recreatedMs: 4e6 + index * 60_000,
+      firstLogged: NEW_EPOCH,
+    }));
     await world.leaveLog(0);
     const { status, message, previewed } = await examine();
     expect([status, previewed]).toEqual(['fail', [volumeOf(0)]]);
@@ -83,7 +87,7 @@ describe('a server that has started without its logs', () => {
   });
 
   it('still fails after that recreation if the engine reports it as the creation of the volume', async () => {
-    world.containers = [{ recreatedMs: 4e6, volumesMs: 4e6 }];
+    world.containers = [{ recreatedMs: 4e6, volumesMs: 4e6, firstLogged: NEW_EPOCH }];
     expect((await examine()).status).toBe('fail');
   });
 
@@ -92,8 +96,15 @@ describe('a server that has started without its logs', () => {
     ['its first start has created the folders in two seconds', { startedMs: FIRST_START_MS + 1000 }],
     ['the volume of the logs is as old as the snapshots', { volumesMs: FIRST_START_MS }],
     ['its logs are older than the last change of their folder', { firstLogged: { zxid: 1n, atMs: FIRST_START_MS } }],
+    ['a purge has removed its first logs', { snapshots: [NEW_EPOCH.zxid + 9n] }],
+    ['its files are unknown', { firstLogged: undefined }],
   ])('is not assumed after a recreation if %s', async (_, container) => {
-    world.containers = [{ recreatedMs: 4e6, volumesMs: 4e6, ...container }];
+    world.containers = [{ recreatedMs: 4e6, volumesMs: 4e6, firstLogged: NEW_EPOCH, ...container }];
+    expect((await examine()).message).not.toContain('without the transaction logs');
+  });
+
+  it('is not assumed in its first container if its logs are older than the last change of their folder', async () => {
+    world.containers = [{ firstLogged: { zxid: 1n, atMs: FIRST_START_MS } }];
     expect((await examine()).message).not.toContain('without the transaction logs');
   });
 
@@ -210,7 +221,6 @@ describe('new containers', () => {
       'the old ones have run until their start',
       createdAt([0, 0, 0]).map((one) => ({ ...one, createdMs: -40_000, startedMs: 0 })),
     ],
-    ['an old log was copied into the only one', createdAt([0], loggedAt(9n, -5000))],
   ])('have lost the old logs if %s', async (_, containers) => {
     world.members = containers.length;
     world.containers = containers;
