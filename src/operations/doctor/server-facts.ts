@@ -102,8 +102,8 @@ export interface ServerFacts extends Activity {
   readonly startFacts?: StartFacts;
   /** Only read for a stopped container that zkd does not manage. */
   readonly containerStart?: ContainerStartFacts;
-  /** The servers outside the target that have one of its data folders. Read for members, and during an outage. */
-  readonly sharers?: readonly { readonly name: string; readonly isRunning: boolean }[];
+  /** The servers outside the target that may have one of its data folders. Read for members, and during an outage. */
+  readonly sharers?: readonly Sharer[];
   /** When each volume of its engine was created, by name. Only read if its data may have to move to a new one. */
   readonly volumeTimes?: ReadonlyMap<string, number>;
   /** Only read if the member lists differ. */
@@ -126,4 +126,12 @@ export interface ServerFacts extends Activity {
   readonly isExposed: boolean | undefined;
   /** Whether a client without credentials or a certificate may create znodes in the root. */
   readonly allowsAnonymousWrites: boolean | undefined;
+}
+
+export interface Sharer {
+  readonly name: string;
+  readonly isRunning: boolean;
+  readonly isOtherMember: boolean;
+  /** Whether its folders are only assumed to have the server's paths. That justifies a precaution, but no finding. */
+  readonly isAssumed: boolean;
 }

@@ -14,7 +14,7 @@ import {
 } from '../finding.js';
 import type { FindingName } from '../ids.js';
 import { findActualId, findExpectedId, isAvailable, labelOf, setupOf } from '../members.js';
-import type { ServerFacts } from '../server-facts.js';
+import type { ServerFacts, Sharer } from '../server-facts.js';
 import { findStorage, type FolderStorage } from '../storage.js';
 import { appliesVariables } from '../suggest-change.js';
 import { suggestFolders } from './missing-data.js';
@@ -22,7 +22,8 @@ import { suggestFolders } from './missing-data.js';
 const explains: readonly FindingName[] = [...OUTAGE_SYMPTOMS, 'copies', 'one-ensemble', 'same-data', 'persistence'];
 
 export const checkMounts: OptionalCheck = (facts) => {
-  const shared = reportSharedFolders(facts.servers) ?? reportOutsiders(facts.servers);
+  const shared =
+    reportSharedFolders(facts.servers) ?? reportOutsiders(facts.servers) ?? reportSuccessors(facts.servers);
   if (shared) return shared;
   const finding = checkEachServer(checkOwnFolders)(facts);
   return finding.status === 'pass' || facts.servers.length === 0 ? undefined : finding;
@@ -55,16 +56,41 @@ function reportSharedFolders(servers: readonly ServerFacts[]): Finding | undefin
   return ranked(fail(cause, ...suggestSeparating(sharers, separation)), { rank: 'data', explains });
 }
 
+const listKnownSharers = ({ sharers = [] }: ServerFacts): Sharer[] => sharers.filter(({ isAssumed }) => !isAssumed);
+
+const isSuccessor = ({ isRunning, isOtherMember }: Sharer, { runtime }: ServerFacts): boolean =>
+  isRunning && !isOtherMember && runtime?.state === 'stopped';
+
 /** Reports a server outside the target that runs on the same files. A stopped one may be a leftover. */
 function reportOutsiders(servers: readonly ServerFacts[]): Finding | undefined {
-  const server = servers.find(({ sharers }) => sharers?.some(({ isRunning }) => isRunning));
-  if (!server?.sharers) return undefined;
-  const others = server.sharers.map(({ name }) => name).sort();
+  const server = servers.find((each) =>
+    listKnownSharers(each).some((other) => other.isRunning && !isSuccessor(other, each)),
+  );
+  if (!server) return undefined;
+  const others = listKnownSharers(server)
+    .map(({ name }) => name)
+    .sort();
   const cause = `${labelOf(server)} shares a data folder with ${formatList(others)}, so they write to the same files`;
   const id = setupOf(server)?.myId;
   const owner = id === undefined ? 'one of them' : `the member with the id ${id}`;
   const separation = { names: [labelOf(server), ...others], owner, folders: listFolders(server) };
   return ranked(fail(cause, ...suggestSeparating([server], separation)), { rank: 'data', explains });
+}
+
+/** Reports the stopped servers whose data a running container now has. A start would put two servers on those files. */
+function reportSuccessors(servers: readonly ServerFacts[]): Finding | undefined {
+  const takeovers = servers.flatMap((server) =>
+    listKnownSharers(server)
+      .filter((other) => isSuccessor(other, server))
+      .map(({ name }) => ({ successor: name, stopped: labelOf(server) })),
+  );
+  if (takeovers.length === 0) return undefined;
+  const causes = takeovers.map(({ successor, stopped }) => `${successor} has taken over the data of ${stopped}`);
+  const steps = takeovers.map(
+    ({ successor, stopped }) =>
+      advice`Leave ${stopped} stopped, and run the doctor on ${successor}: ${cmd`zkd doctor --docker ${successor}`}`,
+  );
+  return ranked(fail(formatList(causes), ...steps), { rank: 'data', explains });
 }
 
 interface Separation {

@@ -45,10 +45,14 @@ const suggestNewFolders = (server: ServerFacts, folders: readonly string[]): Sug
 
 /** Returns the precaution for a step that changes files which another container may use. */
 export function warnAboutSharers(server: ServerFacts): Suggestion[] {
-  const names = formatList((server.sharers ?? []).map(({ name }) => name));
-  if (names === '') return [];
+  const { sharers = [] } = server;
+  if (sharers.length === 0) return [];
+  const names = formatList(sharers.map(({ name }) => name));
+  const fact = sharers.every(({ isAssumed }) => isAssumed)
+    ? `${labelOf(server)} may share a data folder with ${names}, so compare their dataDir and dataLogDir. If it does, then before`
+    : `${labelOf(server)} shares a data folder with ${names}. Before`;
   return [
-    `${labelOf(server)} shares a data folder with ${names}. Before you change any file, leave that folder to the member with the id in its myid, and give each of the others new, empty volumes of its own`,
+    `${fact} you change any file, leave that folder to the member with the id in its myid, and give each of the others new, empty volumes of its own`,
   ];
 }
 

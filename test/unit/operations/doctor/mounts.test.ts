@@ -26,7 +26,7 @@ function serverWith(id: number, mountSources: Record<string, string>, dataDir = 
     bindMounts: mounts.filter((mount) => !named.includes(mount)).map(([target]) => target),
     mountSources,
   };
-  const env = { ZOO_SERVERS, ZOO_CONF_DIR: '/conf', ZOO_DATA_DIR: dataDir };
+  const env = { ZOO_SERVERS, ZOO_CONF_DIR: '/conf', ZOO_DATA_DIR: dataDir, ZOO_MY_ID: String(id) };
   return {
     ...DOWN,
     name: `zoo${id}:2181`,
@@ -99,12 +99,37 @@ describe('a container outside the target', () => {
   const MEMBER = { name: 'zoo1', hostname: 'zoo1' };
   const HOST_FOLDER = { '/data': '/srv/zk' };
   type Other = Partial<ContainerDetails>;
+  const withId = (id: number): Other => ({ env: serverWith(id, {}).runtime?.env });
+  const withConfig = (source: string) => ({
+    bindMounts: ['/data', '/conf/zoo.cfg'],
+    mountSources: { ...HOST_FOLDER, '/conf/zoo.cfg': source },
+  });
+  const runningWith = (mounts: Record<string, string>): ServerFacts => {
+    const { processFacts, runtime } = serverWith(2, mounts);
+    return { ...HEALTHY, settings: new Map(), processFacts, runtime: runtime && { ...runtime, state: 'running' } };
+  };
 
   /** Examines a server beside a container that has the same mounts, unless stated. */
   async function examineBeside(server: ServerFacts, other: Other) {
     const { volumes, bindMounts, mountSources } = server.runtime?.container ?? {};
-    const defaults = { image: IMAGE, labels: {}, env: {}, networkAliases: {}, command: ['zkServer.sh'] };
-    const own = { ...defaults, id: 'zoo2', name: 'zoo2', state: 'running', volumes, bindMounts, mountSources };
+    const env = server.runtime?.env;
+    const defaults = {
+      image: IMAGE,
+      hostname: 'a1b2c3',
+      labels: {},
+      env,
+      networkAliases: {},
+      command: ['zkServer.sh'],
+    };
+    const own = {
+      ...defaults,
+      id: 'own',
+      name: server.runtime?.name,
+      state: 'running',
+      volumes,
+      bindMounts,
+      mountSources,
+    };
     const containers = [own, { ...own, id: 'other', name: 'other', ...other }];
     const engine = {
       listContainers: async () => containers,
@@ -119,6 +144,8 @@ describe('a container outside the target', () => {
     ['a member on its folder of the host', HOST_FOLDER, MEMBER],
     ['a member with another release', HOST_FOLDER, { ...MEMBER, image: `${IMAGE}:3.8` }],
     ['a stopped member', SHARED, { ...MEMBER, state: 'exited' }],
+    ['a stopped container with the id of a member', SHARED, { name: 'old-zoo1', state: 'exited', ...withId(1) }],
+    ['a member whose folder is unknown', HOST_FOLDER, { ...MEMBER, ...withConfig('/srv/zoo1.cfg') }],
   ])('prevents the write of a myid if it is %s', async (_, mounts, other) => {
     const { steps } = await examineBeside(serverWith(2, mounts), other);
     expect(steps).toContain('zoo1');
@@ -127,9 +154,11 @@ describe('a container outside the target', () => {
 
   it.each<[string, Other]>([
     ['a stopped predecessor', { state: 'exited', hostname: 'zoo2' }],
+    ['a stopped predecessor with the id of a member', { state: 'exited', hostname: 'zoo2', ...withId(1) }],
+    ['a stopped container with the id of no member', { state: 'exited', ...withId(7) }],
     ['a sidecar with the same image', { command: ['backup.sh'] }],
     ['a member on another folder', { ...MEMBER, mountSources: { '/data': '/srv/other' } }],
-    ['a member on a subfolder', { ...MEMBER, env: { ZOO_DATA_DIR: '/data/1' } }],
+    ['a member on a subfolder', { ...MEMBER, env: { ZOO_CONF_DIR: '/conf', ZOO_DATA_DIR: '/data/1' } }],
   ])('is ignored if it is %s', async (_, other) => {
     const { steps, status } = await examineBeside(serverWith(2, HOST_FOLDER), other);
     expect([status, steps]).toEqual([undefined, expect.stringContaining('docker cp myid')]);
@@ -139,9 +168,22 @@ describe('a container outside the target', () => {
     ['running', 'fail'],
     ['exited', undefined],
   ] as const)('that is a %s member on the folder of a healthy server has the result %s', async (state, expected) => {
-    const { processFacts, runtime } = serverWith(2, HOST_FOLDER);
-    const server = { ...HEALTHY, settings: new Map(), processFacts, runtime };
-    expect((await examineBeside(server, { ...MEMBER, state })).status).toBe(expected);
+    expect((await examineBeside(runningWith(HOST_FOLDER), { ...MEMBER, state })).status).toBe(expected);
+  });
+
+  it.each([
+    ['/srv/zoo1.cfg', undefined],
+    ['/srv/zoo2.cfg', 'fail'],
+  ])('with the configuration %s has the result %s beside a server with zoo2.cfg', async (source, expected) => {
+    const server = runningWith(withConfig('/srv/zoo2.cfg').mountSources);
+    expect((await examineBeside(server, { ...MEMBER, ...withConfig(source) })).status).toBe(expected);
+  });
+
+  it('that runs on the data of a stopped server is examined next, and neither is stopped or started', async () => {
+    const { causes, steps } = await examineBeside(serverWith(1, SHARED), {});
+    expect(causes).toEqual([expect.stringContaining('other has taken over the data of zoo1')]);
+    expect(steps).toContain('zkd doctor --docker other');
+    expect(steps).not.toMatch(/docker (stop|start)/);
   });
 });
 
