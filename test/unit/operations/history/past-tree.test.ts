@@ -80,6 +80,7 @@ describe('a past tree that does not fit into memory', () => {
       ttlMs: null,
       stat: null,
       version: 0,
+      createdMs: expect.any(Number) as number,
     };
   }
 
