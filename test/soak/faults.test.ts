@@ -24,7 +24,7 @@ const UNTIL_HEALED = 'until [ -e "$ZKD_DRILL_HEALED" ]; do sleep 0.1; done';
 
 const ensembles = useEnsembles();
 afterEach(() => ensembles.removeAll());
-const typing = useExampleRunner(() => ({}), { make: `zkd lock run /test -- sh -c '${UNTIL_HEALED}'` });
+const typing = useExampleRunner(() => ({}), { 'my-test': `zkd lock run /test -- sh -c '${UNTIL_HEALED}'` });
 const WORKER = fileURLToPath(new URL('../support/clients/kazoo/worker.py', import.meta.url));
 const SOON = { timeout: 60_000, interval: 100 };
 
