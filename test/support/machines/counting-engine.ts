@@ -87,7 +87,7 @@ export async function openCountingEngine(
   const upgraded = new Set<Duplex>();
   server.on('upgrade', (incoming, socket, head) => {
     upgraded.add(socket);
-    passThrough(incoming, socket, head, engineSocket);
+    passThrough(incoming, socket, head, engineSocket).catch(() => socket.destroy());
   });
   // An engine keeps idle connections open.
   server.keepAliveTimeout = 0;
@@ -110,10 +110,21 @@ export async function openCountingEngine(
 }
 
 /** Forwards an upgraded connection, such as an exec with stdin. Such a call is neither counted nor delayed. */
-function passThrough(incoming: IncomingMessage, socket: Duplex, head: Buffer, engineSocket: string): void {
+async function passThrough(
+  incoming: IncomingMessage,
+  socket: Duplex,
+  head: Buffer,
+  engineSocket: string,
+): Promise<void> {
+  // Node passes the body through the request, and only the later bytes through the socket.
+  const body = await bodyOf(incoming);
   const engine = connect({ path: engineSocket, allowHalfOpen: true });
-  const headers = Object.entries(incoming.headers).map(([name, value]) => `${name}: ${String(value)}\r\n`);
+  const { 'transfer-encoding': _, ...fields } = incoming.headers;
+  const headers = Object.entries({ ...fields, 'content-length': body.length }).map(
+    ([name, value]) => `${name}: ${String(value)}\r\n`,
+  );
   engine.write(`${incoming.method} ${incoming.url} HTTP/1.1\r\n${headers.join('')}\r\n`);
+  engine.write(body);
   engine.write(head);
   socket.pipe(engine).pipe(socket);
   engine.on('error', () => socket.destroy());
