@@ -43,7 +43,7 @@ it.each(CASES)(
     expect(report.checks.find(({ id }) => id === 'applications')?.message).toContain('mute-1: its log is unavailable');
     expect(finish).toContain('kafka.md');
     for (const step of [stop, copy, recreate]) await user.follow(step);
-    await expect(user.follow(copy)).rejects.toThrow('exists');
+    await expect(user.follow(copy)).rejects.toThrow('the volume is not empty');
 
     await user.compose('down --timeout 0');
     await user.up();
