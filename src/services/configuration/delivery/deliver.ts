@@ -99,11 +99,13 @@ class RollingDelivery {
 
   /** Without a notification, a container that is already failing may not read the file for a long time. */
   #isUnchecked(replica: Replica): boolean {
-    return this.#request.after.kind === 'nothing' && !isWorking(replica.condition) && !this.#isVictim(replica);
+    return (
+      this.#request.after.kind === 'nothing' && !isWorking(replica.condition) && !this.#hasFailedWithContent(replica)
+    );
   }
 
   /** Whether this very content has made a container unhealthy, and the container is unhealthy now. */
-  #isVictim({ container, condition }: Replica): boolean {
+  #hasFailedWithContent({ container, condition }: Replica): boolean {
     const { lastRejection, content } = this.#request;
     const hasRejected = lastRejection?.container === container && lastRejection.version === content.version;
     return hasRejected && lastRejection.kind === 'unhealthy' && condition === 'unhealthy';
@@ -146,8 +148,8 @@ class RollingDelivery {
     const rolledBack = working.filter(({ container }) => container === this.#request.lastRejection?.container);
     const hasReserve = this.#inService.length > this.#limit;
     const starting = hasReserve ? [] : working.filter(({ condition, isHeld }) => condition === 'starting' && !isHeld);
-    const victims = candidates.filter((replica) => this.#isVictim(replica));
-    return [...new Set([...victims, ...unfinished, ...rolledBack, ...starting])];
+    const stillFailing = candidates.filter((replica) => this.#hasFailedWithContent(replica));
+    return [...new Set([...stillFailing, ...unfinished, ...rolledBack, ...starting])];
   }
 
   /** Selects the canaries for the case that no container is in service. Broken ones come last. */
@@ -171,7 +173,7 @@ class RollingDelivery {
       await this.#update(canary, true);
       if (canary.progress !== 'failed') continue;
       failed.push(canary);
-      const mayBlameFile = !isBroken(canary.condition) || this.#isVictim(canary);
+      const mayBlameFile = !isBroken(canary.condition) || this.#hasFailedWithContent(canary);
       if (this.#isRejected || mayBlameFile || failedRollbackOf(canary.outcome.error)) break;
     }
     this.#request.signal.throwIfAborted();
