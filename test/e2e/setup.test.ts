@@ -532,10 +532,17 @@ for name in ${names}; do engine tag "$(tar -c -T /dev/null | engine import 'LABE
     expect((await setup()).stdout.match(/^images +\S+ is there$/gm)).toHaveLength(3);
   });
 
+  it('starts an installed engine although podman is installed too', async () => {
+    await sandbox.killEngine();
+    const path = await sandbox.pathWithout(ENGINES.filter((name) => name !== 'dockerd'));
+    await symlink('/bin/true', join(path, 'podman'));
+    expect(await sandbox.setup(['--yes', '--quickstart'], { PATH: path })).toMatchObject({ exitCode: 0, stderr: '' });
+  });
+
   it('moves the broken data of its own engine aside, and starts with an empty engine', async () => {
     await sandbox.killEngine();
     await writeFile(join(sandbox.engine, 'data/volumes/metadata.db'), 'broken');
-    // The previous test covers building the images. This one is only about the engine.
+    // The first test covers building the images. This one is only about the engine.
     await rm(join(sandbox.repo, 'bin/images'), { recursive: true });
     const result = await setup();
     expect(result.stdout).toMatch(/^engine +its data was broken; started with none, the old is in .*\/data\.broken-/m);

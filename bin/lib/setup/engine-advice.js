@@ -160,6 +160,8 @@ function checkNoStoppedService() {
  * @param {Options} options
  */
 function checkNoOtherEngine(engine, options) {
+  // Docker is installed already and only has to be started, as after a reboot of a machine without systemd.
+  if (isRoot && hasProgram('dockerd')) return;
   const other = ['podman', 'nerdctl'].find(hasProgram);
   if (!other) return;
   const message = `no Docker Engine answers, and ${other} is installed: setup does not install a second engine`;
