@@ -63,6 +63,10 @@ describe('the archive', () => {
     expect(packed.files).toEqual(expected.sort());
   });
 
+  it('has only the native binary for this machine', () => {
+    expect(packed.files.filter((file) => file.endsWith('.node'))).toHaveLength(1);
+  });
+
   it('has the licence notices of the libraries in it, and of their libraries', async () => {
     const { stdout: notices } = await execa('tar', ['-xOzf', packed.archive, 'package/dist/THIRD-PARTY-NOTICES.txt']);
     for (const file of [

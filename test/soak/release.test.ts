@@ -86,6 +86,7 @@ it('commits and tags the version, and builds files that install', async () => {
   const binariesIn = async (name: string) =>
     new Set((await listTarball(name)).match(/(?<=koffi-)\w+-\w+(?=.*\.node$)/gm));
   expect(await binariesIn('zkd-9.8.7.tgz')).toEqual(new Set(PLATFORMS));
+  expect(await listTarball('zkd-9.8.7.tgz')).toContain('/musl_x64/koffi.node');
   expect(await binariesIn('zkd-9.8.7-darwin-arm64.tar.gz')).toEqual(new Set(['darwin-arm64']));
 
   expect((await run('sh', 'release/install.sh', '--prefix', join(folder, 'prefix'))).exitCode).toBe(0);

@@ -1,6 +1,6 @@
 // Puts together the files of the npm package, from which the archives and the container image are also made.
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { REPOSITORY } from '../setup/machine.js';
 
@@ -30,7 +30,7 @@ export async function stagePackage(runner, { folder, platforms, repository }) {
 }
 
 /**
- * Adds the binary through which zkd calls Kerberos. The build has only the one for this machine.
+ * Adds the binaries through which zkd calls Kerberos. The build has only the one for this machine's C library.
  * @param {Runner} runner
  * @param {string} folder
  * @param {string} platform
@@ -38,7 +38,8 @@ export async function stagePackage(runner, { folder, platforms, repository }) {
 async function addNativeBinary(runner, folder, platform) {
   const name = `@koromix/koffi-${platform}`;
   const target = join(folder, 'dist/node_modules', name);
-  if (existsSync(target)) return;
+  const installed = join(REPOSITORY, 'node_modules', name);
+  if (existsSync(installed)) return cpSync(installed, target, { recursive: true, dereference: true });
   const { version, integrity } = readJson(join(REPOSITORY, 'package-lock.json')).packages[`node_modules/${name}`];
   const tarball = await fetchPackage(runner, `${name}@${version}`);
   const checksum = createHash('sha512').update(readFileSync(tarball)).digest('base64');
