@@ -6,8 +6,10 @@ import { isUnavailable } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import {
   NO_EXPLANATION,
+  describeOtherOwner,
   explainUnregistered,
   findOwnName,
+  hasDefaultName,
   mayBeDefaultName,
   viewEngine,
   type AgentPresence,
@@ -18,6 +20,7 @@ import {
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { AgentNeed } from '../agent/agent-host.js';
 import { describeUnregistered, summarizeUnregistered } from '../render/services/unregistered.js';
+import { otherOwnerError } from '../shared/other-owner.js';
 import type { RegistryListing } from '../shared/registry-listing.js';
 import { confirmNamedCluster } from '../target/find-ensemble.js';
 import { SessionIdentity } from '../target/registry-identity.js';
@@ -60,12 +63,29 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
 
   /** Returns the name of the ensemble's own container if this is its default name, or else the name itself. */
   protected readonly findOwnName = async (name: string): Promise<string> => {
-    if (!mayBeDefaultName(name)) return name;
-    const target = await this.targets.first();
-    const cluster =
-      target.kind === 'ensemble' ? target.cluster : await confirmNamedCluster(target, this.targets.context);
+    const cluster = await this.#findClusterFor(name);
     return cluster === undefined ? name : findOwnName(name, cluster, await this.engine());
   };
+
+  /** Works like {@link findOwnName}, but rejects with `not-found` if only another ensemble has this default name. */
+  protected readonly requireOwnName = async (name: string): Promise<string> => {
+    const cluster = await this.#findClusterFor(name);
+    if (cluster === undefined) return name;
+    const engine = await this.engine();
+    const ownName = await findOwnName(name, cluster, engine);
+    const container = await engine.findContainer(ownName);
+    if (!container || !hasDefaultName(container)) return ownName;
+    const owner = describeOtherOwner(container, { cluster });
+    if (owner !== undefined) throw otherOwnerError(container, owner);
+    return ownName;
+  };
+
+  /** Returns the selected managed ensemble, if the name can be a default name. */
+  async #findClusterFor(name: string): Promise<string | undefined> {
+    if (!mayBeDefaultName(name)) return undefined;
+    const target = await this.targets.first();
+    return target.kind === 'ensemble' ? target.cluster : confirmNamedCluster(target, this.targets.context);
+  }
 
   /** Reads the containers of the engine. If the engine is unavailable, warns once and returns undefined. */
   protected engineView(): Promise<EngineView | undefined> {

@@ -13,7 +13,6 @@ import {
 import {
   findLabelledReplicas,
   findReplicas,
-  MIN_ID_LENGTH,
   noReplicasError,
   type ReplicaQuery,
   type Replicas,
@@ -25,6 +24,7 @@ import { confirmNamedCluster } from '../target/find-ensemble.js';
 import type { SessionIdentity } from '../target/registry-identity.js';
 import { connectOfVariable } from '../target/selection.js';
 import type { Targets } from '../target/targets.js';
+import { adviseOnId, otherOwnerError } from './other-owner.js';
 
 /** An outage is a likely reason to read logs, so it must not delay them. An explicit `--timeout` replaces this. */
 const CONNECT_TIMEOUT_MS = 1500;
@@ -68,13 +68,11 @@ export class ReplicaFinder {
     return replicas;
   }
 
-  /** Every ensemble uses the same default names, so such a name selects no other ensemble's container. */
   #checkOtherOwner(containers: readonly ContainerSummary[], owner: string): void {
     const { name } = this.#query;
-    const finding = `${name} belongs to ${owner}`;
     const named = containers.find((container) => container.name === name && hasDefaultName(container));
-    if (!named || !this.#context.runsCommand) return this.#context.output.printWarning(finding);
-    throw new ZkdError('not-found', finding, { suggestions: [adviseOnId(named)], details: { container: name } });
+    if (named && this.#context.runsCommand) throw otherOwnerError(named, owner);
+    this.#context.output.printWarning(`${name} belongs to ${owner}`);
   }
 
   /** Returns the present containers. A name that has meant a service never starts to mean a container. */
@@ -148,9 +146,6 @@ export class ReplicaFinder {
     return ensembles.length === 1 && !isShared ? { ...selected, cluster: ensembles[0] } : selected;
   }
 }
-
-const adviseOnId = ({ id }: ContainerSummary): string =>
-  `To run the command in that container, use its id: ${id.slice(0, MIN_ID_LENGTH)}`;
 
 /** The error has the exit code of the outage. */
 function unprovenChoiceError(container: ContainerSummary, outage: unknown): unknown {

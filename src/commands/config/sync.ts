@@ -111,7 +111,7 @@ Containers are updated one at a time, and each must be healthy again before the 
     const { args, flags } = await this.parse(ConfigSync);
     const prefixes = (args.prefix ?? []).map(parseKey);
     const { invocation, context } = this;
-    const { findOwnName } = this;
+    const findOwnName = this.requireOwnName;
     const findDeliveries = await readSyncInput({ prefixes, flags, invocation, stdin: context.stdin, findOwnName });
     return this.sessions.retryStart(async () => {
       const warning = await describeLoneProfile(this.sessions.openSession, flags.root, prefixes);

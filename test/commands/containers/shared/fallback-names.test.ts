@@ -37,6 +37,17 @@ describe('replicas', () => {
     expect([exitCode, stderr]).toEqual([3, expect.stringContaining('web-1 belongs to ensemble "a"')]);
   });
 
+  it('of another ensemble get a file by their ids, and not by their default names', async () => {
+    await world.a.succeed(RUN);
+    await world.b.succeed('config:set shop/mode live');
+    const { exitCode, stderr } = await world.b.run('config:sync shop --target web-1:/tmp/shop.env');
+    expect([exitCode, stderr]).toEqual([3, expect.stringContaining('web-1 belongs to ensemble "a"')]);
+    expect(await world.engine.readFile('web-1', '/tmp/shop.env')).toBeUndefined();
+    const [, id] = /use its id: (\w+)/.exec(stderr) ?? [];
+    await world.b.succeed(`config:sync shop --target ${id}:/tmp/shop.env`);
+    expect(await world.engine.readFile('web-1', '/tmp/shop.env')).toBeDefined();
+  });
+
   it('get other names if another job takes the default ones after the plan was made', async () => {
     await world.b.succeed(
       RUN,
