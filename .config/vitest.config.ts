@@ -5,8 +5,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { DEFAULT_SOCKET, selectEndpoint } from '../bin/lib/engine/endpoint.js';
 import { createListRecorder, FailedFilesReporter } from '../test/support/run/failed-files.js';
 import { ALL_GROUPS, describeMissing, findMissingGroups } from '../test/support/run/groups.js';
-import { needsNpmClient } from '../test/support/run/npm-client-files.js';
-import { listExcludedFiles, listTestFiles } from '../test/support/run/short-run.js';
+import { listExcludedFiles } from '../test/support/run/short-run.js';
 import { describeSlowestFiles } from '../test/support/run/slowest-files.js';
 import { listSoakFiles, SoakResults } from '../test/support/run/soak-results.js';
 import { programsAsText } from './programs-as-text.js';
@@ -68,7 +67,6 @@ const shared = {
   tags: ALL_GROUPS.map((name) => ({ name, ...(missing.includes(name) && { skip: true }) })),
   exclude: [
     ...listExcludedFiles(part),
-    ...[...listTestFiles(), ...listSoakFiles()].filter((file) => needsNpmClient(file) !== (part === 'npm-client')),
     // Files of a skipped group may need its programs as soon as they are loaded.
     ...missing.flatMap((group) => testFilesWith(`@module-tag ${group}\n`)),
   ],

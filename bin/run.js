@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 // The package.json next to this file makes it CommonJS, because Node's loader for ES modules would delay every command.
 
-// The npm package zookeeper does not compile for Node 26. Reading `engines` from package.json would cost time.
-const oldestRelease = process.env.ZKD_CLIENT === 'zookeeper' ? 24 : 26;
+// Reading `engines` from package.json would cost time.
+const oldestRelease = 26;
 
 if (Number.parseInt(process.versions.node, 10) < oldestRelease) {
   process.stderr.write(`Error: zkd needs Node.js ${oldestRelease} or later, but this is v${process.versions.node}\n`);

@@ -6,12 +6,9 @@ import { constants, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { restoreOwnerOnExit } from '../bin/lib/setup/clone-owner.js';
 import { hasProgram } from '../bin/lib/setup/machine.js';
-import { pathWithNode } from '../bin/lib/setup/node-releases.js';
-import { hasNpmClient, NPM_CLIENT_RELEASE } from '../bin/lib/setup/npm-client.js';
-import { CHECKS, listParts, planGateRun, planRun, planSoakRun } from './support/run/plan-run.js';
+import { CHECKS, planGateRun, planRun, planSoakRun } from './support/run/plan-run.js';
 import { GATE_FILES } from './support/run/release-gate.js';
-import { listTestFiles } from './support/run/short-run.js';
-import { hasCodeOf, JOURNAL, listSoakFiles, SoakResults } from './support/run/soak-results.js';
+import { hasCodeOf, JOURNAL, SoakResults } from './support/run/soak-results.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -55,40 +52,13 @@ function start([command, ...args], options = {}) {
 /**
  * Runs vitest at a lower priority. All containers together get the CPU share of one process, so this leaves more CPU
  * time for the servers that the tests wait for.
- * @param {string[]} args
- * @param {Record<string, string>} variables
+ * @param {import('./support/run/plan-run.js').RunPlan} plan
  */
-function runVitest(args, variables) {
-  const commandLine = ['node_modules/.bin/vitest', 'run', '--config', '.config/vitest.config.ts', ...args];
-  const { child, end } = start(commandLine, { env: { ...process.env, ...variables } });
+function runTests({ part, vitestArgs }) {
+  const commandLine = ['node_modules/.bin/vitest', 'run', '--config', '.config/vitest.config.ts', ...vitestArgs];
+  const { child, end } = start(commandLine, { env: { ...process.env, ZKD_TEST_PART: part } });
   setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
   return end;
-}
-
-/** @param {string[]} vitestArgs */
-function runNpmClientTests(vitestArgs) {
-  console.log(`The tests of the npm package zookeeper run on Node ${NPM_CLIENT_RELEASE}.`);
-  const variables = { ZKD_TEST_PART: 'npm-client', PATH: pathWithNode(NPM_CLIENT_RELEASE) };
-  // A shard or a project may have none of these few files.
-  return runVitest([...vitestArgs, '--passWithNoTests'], variables);
-}
-
-/**
- * Runs the parts of a plan one after the other, because each vitest removes all ensembles of tests.
- * @param {import('./support/run/plan-run.js').RunPlan} plan
- * @param {string[]} files The files among which the plan selects.
- */
-async function runTests(plan, files) {
-  const { vitestArgs } = plan;
-  // If the set-up was allowed to leave out the client, vitest reports its group as missing.
-  const parts = hasNpmClient() ? listParts(plan, files) : [plan.part];
-  const codes = [];
-  for (const part of parts) {
-    if (receivedSignal) break;
-    const end = part === 'npm-client' ? runNpmClientTests(vitestArgs) : runVitest(vitestArgs, { ZKD_TEST_PART: part });
-    codes.push(await end);
-  }
-  return Math.max(0, ...codes);
 }
 
 /**
@@ -130,7 +100,7 @@ async function runSoak(args) {
   if (setUpCode !== 0 || receivedSignal) return setUpCode;
   const startsOver = args.length === 0;
   if (startsOver) results.startOver();
-  const code = plan.runsTests ? await runTests(plan, listSoakFiles()) : 0;
+  const code = plan.runsTests ? await runTests(plan) : 0;
   if (!startsOver && !args.includes('--failed')) return code;
   console.log(results.summarize());
   if (results.listOpenFiles().length > 0) console.log('To run these files: npm run test:soak -- --failed');
@@ -148,7 +118,7 @@ async function runGate(args) {
   if (!hasCodeOf('HEAD')) return reject('The release gate tests a commit. Commit or remove what git status lists.');
   const setUpCode = plan.runsTests ? await setUp('--with-soak') : 0;
   if (setUpCode !== 0 || receivedSignal) return setUpCode;
-  const code = plan.runsTests ? await runTests(plan, listSoakFiles()) : 0;
+  const code = plan.runsTests ? await runTests(plan) : 0;
   if (code !== 0 && !receivedSignal)
     results.recordFailedRun(GATE_FILES.filter((file) => plan.vitestArgs.includes(file)));
   const unverified = results.listUnverifiedFiles();
@@ -170,10 +140,7 @@ async function main() {
   if (plan.notice) console.log(plan.notice);
   const setUpCode = await setUp(plan.part === 'short' ? '--with-short-tests' : '--with-tests');
   if (setUpCode !== 0 || receivedSignal) return setUpCode;
-  const codes = await Promise.all([
-    plan.runsTests ? runTests(plan, listTestFiles()) : 0,
-    plan.checks ? runChecks(plan.checks) : 0,
-  ]);
+  const codes = await Promise.all([plan.runsTests ? runTests(plan) : 0, plan.checks ? runChecks(plan.checks) : 0]);
   const code = Math.max(...codes);
   if (code !== 0 && !receivedSignal) console.log('To repeat the checks and the failed files: npm test -- --failed');
   return code;

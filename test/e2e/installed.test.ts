@@ -93,17 +93,16 @@ it('the installed package needs no compiler, no install scripts and no other pac
   await expectCommandsWork(home, (await ensembles.share()).cluster);
 });
 
-it('ZKD_CLIENT=zookeeper without that package names the release of Node and the commands that install it', async () => {
+it('ZKD_CLIENT=zookeeper without that package names the commands that install it', async () => {
   const home = await shareInstallation();
   const { connect } = (await ensembles.share()).cluster;
   const { exitCode, stderr } = await home.run(['zkd', 'znode', 'ls', '/'], { ...NPM_CLIENT, ZKD_CONNECT: connect });
   expect(exitCode).toBe(1);
-  expect(stderr).toContain('Use Node.js 24 to install that package and to run zkd');
   expect(stderr).toContain('npm install --global --prefix ~/.local --allow-scripts=zookeeper zookeeper');
 });
 
 describe('the compile cache of an installed zkd', () => {
-  it('is reused by later starts, survives concurrent starts, and is separate for each release of Node', async () => {
+  it('is named after the release of Node, survives concurrent starts, and is reused by later ones', async () => {
     const home = await shareInstallation();
     await rm(home.compiled, { recursive: true, force: true });
     const version = ['zkd', '--version'];
@@ -116,9 +115,6 @@ describe('the compile cache of an installed zkd', () => {
     const before = await times();
     expect(await home.run(version)).toMatchObject({ exitCode: 0, stderr: '' });
     expect(await times(), 'nothing is compiled again').toEqual(before);
-
-    expect(await home.with(24).run(version, NPM_CLIENT)).toMatchObject({ exitCode: 0, stderr: '' });
-    expect((await readdir(home.compiled)).filter((name) => name.startsWith('v24')).length).toBeGreaterThan(0);
   });
 
   it('is not reused for another installation whose files have the same length', async () => {

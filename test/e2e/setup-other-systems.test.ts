@@ -89,12 +89,8 @@ describe('bin/setup on macOS', () => {
       `[ "$1" = install ] && { echo 'npm error code ETIMEDOUT'; echo 'npm error A complete log'; exit 1; }
 mkdir -p node_modules dist`,
     );
-    // The client is compiled for this release of Node.
-    const cache = join(sandbox.folder, 'only-node');
-    await mkdir(join(cache, 'node/24/bin'), { recursive: true });
-    await writeFile(join(cache, 'node/24/bin/node'), '#!/bin/sh\necho v24.1.0\n', { mode: 0o755 });
-    await writeFile(join(cache, 'node/24/.zkd-setup'), 'test');
-    const result = await start(['--with-tests'], { ZKD_CACHE_DIR: cache });
+    // On Linux, Node needs /proc for its own path, from which bin/setup finds the headers for the client.
+    const result = await start(['--with-tests'], { ZKD_CACHE_DIR: join(sandbox.folder, 'empty') }, ['sh']);
     expect(result).toMatchObject({ exitCode: 0, stderr: '' });
     expect(result.stdout).toMatch(/^kazoo +left out: setup can download kazoo only on Debian and Ubuntu$/m);
     expect(result.stdout).toMatch(/^client +left out: npm exited with 1\nclient +npm error code ETIMEDOUT$/m);

@@ -21,8 +21,8 @@ beforeAll(async () => {
   return () => rm(clone, { recursive: true });
 });
 
-function runOn(version: string, program: string, variables = {}) {
-  const env = { ...pretend('process.versions', 'node', version), PATH: clone, ...variables };
+function runOn(version: string, program: string) {
+  const env = { ...pretend('process.versions', 'node', version), PATH: clone };
   return execa(process.execPath, [join(clone, program)], { env, reject: false });
 }
 
@@ -41,21 +41,13 @@ it.each(['bin/lib/build.js', 'bin/lib/prepare.js', 'bin/dev.js'])(
 );
 
 describe('bin/run.js', () => {
-  it.each([
-    [`${REQUIRED_RELEASE}.0.0`, ''],
-    ['100.0.0', ''],
-    ['24.0.0', 'zookeeper'],
-  ])('runs on Node %s with ZKD_CLIENT=%s', async (version, ZKD_CLIENT) => {
-    expect(await runOn(version, 'bin/run.js', { ZKD_CLIENT })).toMatchObject({ exitCode: 0, stdout: 'runs' });
+  it.each([`${REQUIRED_RELEASE}.0.0`, '100.0.0'])('runs on Node %s', async (version) => {
+    expect(await runOn(version, 'bin/run.js')).toMatchObject({ exitCode: 0, stdout: 'runs' });
   });
 
-  it.each([
-    [OLDER, '', REQUIREMENT],
-    ['24.0.0', 'other', REQUIREMENT],
-    ['23.11.0', 'zookeeper', 'Node.js 24 or later'],
-  ])('rejects Node %s with ZKD_CLIENT=%s', async (version, ZKD_CLIENT, requirement) => {
-    const { exitCode, stdout, stderr } = await runOn(version, 'bin/run.js', { ZKD_CLIENT });
+  it('rejects an older release', async () => {
+    const { exitCode, stdout, stderr } = await runOn(OLDER, 'bin/run.js');
     expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
-    expect(stderr).toContain(`Error: zkd needs ${requirement}, but this is v${version}\nTry:`);
+    expect(stderr).toContain(`Error: zkd needs ${REQUIREMENT}, but this is v${OLDER}\nTry:`);
   });
 });

@@ -1,6 +1,7 @@
 // Puts releases of Node into the cache: from conda-forge if micromamba is there, else from nodejs.org.
 import { rmSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { REQUIRED_RELEASE } from '../build-node.js';
 import { installFromArchive, installFromConda } from './downloads.js';
 import { CACHE, hasProgram, outputOf } from './machine.js';
 import { report } from './output.js';
@@ -9,6 +10,8 @@ import { readStamp, writeStamp } from './stamp.js';
 /** @typedef {import('./steps.js').Runner} Runner */
 
 const ARCHIVES = process.env.ZKD_NODE_ARCHIVES || 'https://nodejs.org/dist';
+/** The tests check how zkd and its setup behave on this older release. */
+const REJECTED_RELEASE = 24;
 
 /** @param {number} release */
 export const nodeFolderOf = (release) => join(CACHE, 'node', String(release));
@@ -46,6 +49,12 @@ export async function provideNodeRelease(runner, release) {
   // The loader's message in the log names a missing library.
   await runner.run(join(folder, 'bin/node'), ['--version']);
   writeStamp(folder, source);
+}
+
+/** @param {Runner} runner */
+export async function provideTestedReleases(runner) {
+  await provideNodeRelease(runner, REJECTED_RELEASE);
+  await provideNodeRelease(runner, REQUIRED_RELEASE);
 }
 
 /**

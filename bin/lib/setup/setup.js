@@ -1,6 +1,5 @@
 // Installs what zkd needs on this machine: dependencies, the build, a container engine and images. It can be repeated
 // at any time, and calls no package manager if nothing is missing. Only the steps for Debian need more than Node.
-import { REQUIRED_RELEASE } from '../build-node.js';
 import { checkNoFoldersOfRoot, restoreOwnerOnExit } from './clone-owner.js';
 import { installDependencies, listOutdatedFolders } from './dependencies.js';
 import { startEngine } from './dockerd.js';
@@ -10,7 +9,7 @@ import { provideImages, pullTestImage } from './images.js';
 import { provideKubernetes } from './kubernetes.js';
 import { acquireLock } from './lock.js';
 import { addSystemFoldersToPath, CACHE } from './machine.js';
-import { provideNodeRelease } from './node-releases.js';
+import { provideTestedReleases } from './node-releases.js';
 import { compileNpmClient, linkNpmClient } from './npm-client.js';
 import { parseOptions, USAGE } from './options.js';
 import { printError, report } from './output.js';
@@ -115,7 +114,7 @@ function stepsForRemainingTests({ isPartial: isOptional, forbidsSkipping }) {
     { name: 'kerberos', isOptional, run: provideKerberos },
     { name: 'podman', isOptional, run: providePodman },
     { name: 'compose', isOptional, run: provideCompose },
-    { name: 'node', isOptional, run: (runner) => provideNodeRelease(runner, REQUIRED_RELEASE) },
+    { name: 'node', isOptional, run: provideTestedReleases },
     // The downloads are large, so a partial run leaves them out.
     ...(isOptional ? [] : [kubernetes, solr]),
     // These only check examples, so not even root on Debian has to be able to download them.

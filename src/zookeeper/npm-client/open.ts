@@ -35,10 +35,9 @@ async function loadClient(): Promise<NativeClientClass> {
         cause: error,
         details: { reason: 'unsupported' },
         suggestions: [
-          'Use Node.js 24 to install that package and to run zkd, because it does not compile for Node.js 26',
           'In a clone of zkd, run: npm install --no-save --save-dev zookeeper',
           'Next to a global zkd, run: npm install --global --prefix ~/.local --allow-scripts=zookeeper zookeeper',
-          'Or unset ZKD_CLIENT, and use Node.js 26',
+          'Or unset ZKD_CLIENT',
         ],
       },
     );

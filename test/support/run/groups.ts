@@ -53,12 +53,7 @@ const GROUPS = {
     `${isInstalled('podman')} && test "$(id -u)" = 0 && command -v runc`,
   ],
   compose: ['compose files of the manual, .env files', 'docker compose', '"$COMPOSE" version'],
-  // test/run.js starts a vitest of its own for this group, so only whole files can belong to it.
-  'npm-client': [
-    'ZKD_CLIENT=zookeeper',
-    'Node 24 from bin/setup, and the npm package zookeeper, which is compiled',
-    isInstalled('node/24', 'npm-client'),
-  ],
+  'npm-client': ['ZKD_CLIENT=zookeeper', 'the npm package zookeeper, which is compiled', isInstalled('npm-client')],
   'node-releases': ['the installed package', 'Node 24 and 26 from bin/setup', isInstalled('node/24', 'node/26')],
   'portable-node': [
     'the archive, the image, zkd in a container, simulated systems',

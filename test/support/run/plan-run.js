@@ -1,9 +1,8 @@
 // Decides what test/run.js runs for a command line.
 import { relative } from 'node:path';
 import { readFailedFiles } from './failed-files.js';
-import { needsNpmClient } from './npm-client-files.js';
 import { GATE_FILES } from './release-gate.js';
-import { isInShortRun, listExcludedFiles, listTestFiles } from './short-run.js';
+import { isInShortRun, listTestFiles } from './short-run.js';
 import { listSoakFiles } from './soak-results.js';
 
 /**
@@ -97,19 +96,6 @@ function planRepetition(failedFiles, options) {
   const part = files.every(isInShortRun) ? 'short' : 'all';
   const notice = files.length === 0 ? 'No test file has failed, so only the checks run.' : undefined;
   return { part, vitestArgs: [...files, ...options], runsTests: files.length > 0, checks: 'check', notice };
-}
-
-/**
- * Returns the parts of a plan that each need a vitest: its own part, and `npm-client` if it selects such files.
- * @param {RunPlan} plan
- * @param {string[]} files The files among which the arguments select.
- * @returns {(RunPlan['part'] | 'npm-client')[]}
- */
-export function listParts({ part, vitestArgs }, files) {
-  const excluded = new Set(listExcludedFiles(part));
-  const selected = (selectFiles(vitestArgs, files) ?? files).filter((file) => !excluded.has(file));
-  if (!selected.some(needsNpmClient)) return [part];
-  return selected.every(needsNpmClient) ? ['npm-client'] : [part, 'npm-client'];
 }
 
 /**

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createListRecorder, FailedFilesReporter, readFailedFiles } from '../../support/run/failed-files.js';
 import { ALL_GROUPS } from '../../support/run/groups.js';
-import { CHECKS, listParts, planRun } from '../../support/run/plan-run.js';
+import { CHECKS, planRun } from '../../support/run/plan-run.js';
 import {
   DEFERRED_FILES,
   isInShortRun,
@@ -15,7 +15,6 @@ import {
   SCENARIOS,
   SHORT_RUN_GROUPS,
 } from '../../support/run/short-run.js';
-import { listSoakFiles } from '../../support/run/soak-results.js';
 
 const MODEL = 'test/unit/zookeeper/zab-model.test.ts';
 const KERBEROS = 'test/e2e/kerberos.test.ts';
@@ -86,25 +85,6 @@ describe('the runner', () => {
     [`./${KERBEROS}:20`, 'all', undefined],
   ])('selects for "%s" the part %s and the checks %s', (line, part, checks) => {
     expect(planRun(line.split(' ').filter(Boolean), [])).toMatchObject({ part, checks, runsTests: true });
-  });
-
-  it.each([
-    ['', ['short']],
-    ['--all', ['all', 'npm-client']],
-    ['--all --remaining', ['remaining', 'npm-client']],
-    ['--all --shard=1/4', ['all', 'npm-client']],
-    ['test/e2e/znode', ['all', 'npm-client']],
-    ['test/e2e/znode/npm-client', ['npm-client']],
-    ['--remaining npm-client', ['npm-client']],
-    [KERBEROS, ['all']],
-  ])('starts for "%s" a vitest for each of %j', (line, parts) => {
-    const plan = planRun(line.split(' ').filter(Boolean), []);
-    expect(listParts(plan, listTestFiles())).toEqual(parts);
-  });
-
-  it('finds the group npm-client only on whole files, because single tests would get the wrong Node', () => {
-    const files = [...listTestFiles(), ...listSoakFiles()];
-    expect(files.filter((file) => /tags: \[[^\]]*'npm-client'/.test(readFileSync(file, 'utf8')))).toEqual([]);
   });
 
   it('rejects paths that select no file', () => {

@@ -4,7 +4,7 @@ import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileS
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { listParts, planGateRun, planSoakRun } from '../../support/run/plan-run.js';
+import { planGateRun, planSoakRun } from '../../support/run/plan-run.js';
 import { GATE_FILES } from '../../support/run/release-gate.js';
 import { listSoakFiles, SoakResults } from '../../support/run/soak-results.js';
 
@@ -20,15 +20,6 @@ describe('the soak run', () => {
   ])('selects for "%s" the arguments %j', (line, selected) => {
     const plan = planSoakRun(line.split(' ').filter(Boolean), ['soak/kafka', 'soak/solr']);
     expect(plan).toMatchObject({ vitestArgs: ['--project', 'soak', ...selected], runsTests: true });
-  });
-
-  it.each([
-    ['', ['all', 'npm-client']],
-    ['soak/session', ['all', 'npm-client']],
-    ['kafka', ['all']],
-  ])('starts for "%s" a vitest for each of %j', (line, parts) => {
-    const plan = planSoakRun(line.split(' ').filter(Boolean), []);
-    expect(listParts(plan, listSoakFiles())).toEqual(parts);
   });
 
   it('does not start over if all selected files have passed', () => {
