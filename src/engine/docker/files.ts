@@ -21,10 +21,7 @@ const NON_REGULAR_TYPE_BITS = 0x8000_0000 | 0x0800_0000 | 0x0400_0000 | 0x0200_0
 /** Keeps a trailing slash, which makes the engine follow a symbolic link to a folder. */
 const pathQuery = (path: string) => ({ path: posix.join('/', path) });
 
-/**
- * Docker 20.10 was once seen to return this error for a container that had just been stopped, although its files
- * existed. The cause is unknown.
- */
+/** Docker 20.10 can return this error just after a stop, although the files of the container exist. */
 const MISSING_ROOT_ERROR = /fallback to chroot: no such file or directory/;
 
 /** Retries a request for up to a second while the engine cannot find the container's root directory. */
