@@ -1,0 +1,94 @@
+/**
+ * Samples of the formats that no folder in test/released has yet. They are literal, so that a change of a writer
+ * together with its reader is noticed. Never change a sample.
+ */
+import { writeFile } from 'node:fs/promises';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import type { ContainerDetails } from '../../../src/engine/index.js';
+import { readDeclaration } from '../../../src/servers/sessions/declared-owner.js';
+import { readStoredDeliveries } from '../../../src/services/configuration/delivery/stored-deliveries.js';
+import { readHistory } from '../../../src/services/deployment/history.js';
+import { isAsleep } from '../../../src/services/deployment/sleep-mark.js';
+import { AgentStore } from '../../../src/services/registry/detached/index.js';
+import { parseRecord } from '../../../src/services/registry/records/records.js';
+import { FakeAgentProcesses } from '../../fakes/fake-agent-processes.js';
+import { FakeEngine } from '../../fakes/fake-engine.js';
+import { useFolder } from '../../support/worlds/backup-world.js';
+
+/** The keys of the encrypted samples are derived from this id. */
+const NETWORK_ID = 'f'.repeat(64);
+const ROLLOUT =
+  '{"version":2,"nonce":"NfebpINSaKuS0FRO","tag":"Moiw3leILvlEMA4a5JvLEA==","data":"cvTAP7KCE9iULucqQSbRhSH9jv1jY2X4SVl/dyxkCA5FYgmwgU8IwAARP/gBuNLWnq4hRiv+OnxdNbh7BfWl2yqLmVY2QGsOe+KPXfwOeq7DhIhJAPF32mIhdAEVrq/emsMg7JpLGy9NgbzwU/B7fNbiQ+4QCoMPFiwHhGxuQsTNFV5ckZCQZOGmDlq7W24osdEdtobXAwEe9svEou4XJxzaaCu7SUiLXESpfeHzsw=="}';
+const DELIVERIES =
+  '{"version":1,"nonce":"y19evS8GHbnJVHB7","tag":"VnFJLT10uIRidQfk0XyAGQ==","data":"zFT5xe0QkRijHp8EteNYk00dNc1wRFA/55gDSNKqchhUdPm8FARcJvk7korie8IEt+28FX7zmjlAmAWAKuCq99W3fZJxWIw7Vn7lz5lv8nSHkKBhD2ZOEfspeuzcq/wJdm9utX40DSb4oVaAuGk1+QRyUXbaRNtGeEzM//hun/dtX0nj3MUn/sNpLcaOypprH8m+bYiJk8Zeu9kNIbaROIV8H/kinLL20XJFO1hHcP2lrYV51NstoJqkI1tDmSkZjtUShRPVRAl3zIwzEUg="}';
+const SLEEP_MARK = '{"version":1,"startedAt":"2026-01-02T03:04:05.000Z"}\n';
+const WORKER =
+  '{"name":"jobs","id":"jobs-1","address":null,"port":null,"sslPort":null,"payload":null,"registrationTimeUTC":0,"serviceType":"DYNAMIC","uriSpec":null,"zkd":{"version":1,"tags":[],"metadata":{},"weight":1,"container":{"id":"aaaaaaaaaaaa","name":"jobs-1","image":"jobs:1"},"engine":{"id":"E","name":"host"},"keeper":"agent"}}';
+const LOCK_OWNER =
+  '{"zkd":{"host":"ci","pid":7,"container":null,"job":null,"outerSession":"0x1f","jobContainer":"migrate","version":2}}';
+const AGENT_STATE =
+  '{"version":2,"host":"ci","boot":"b","namespace":"n","scope":{"engine":{"id":"E","endpoint":"13bca6be1e26"},"root":"/docker","chroot":null,"cluster":"zk"},"isAutomatic":true,"flags":{},"servers":[{"host":"127.0.0.1","port":2181}],"pid":7,"startedAt":"8","status":"leading"}\n';
+
+describe('a file in a replica', () => {
+  let engine: FakeEngine;
+  let replica: ContainerDetails;
+
+  beforeEach(async () => {
+    engine = new FakeEngine();
+    engine.addImage('web:1');
+    await engine.createNetwork({ name: 'app' });
+    const labels = { 'zkd.service': 'web', 'zkd.network': 'app' };
+    const id = await engine.createContainer({ name: 'web-1', image: 'web:1', network: 'app', labels });
+    const created = await engine.findContainer(id);
+    if (!created) throw new Error('The replica was not created');
+    replica = created;
+    const networks = await engine.listNetworks({ name: 'app' });
+    vi.spyOn(engine, 'listNetworks').mockResolvedValue(networks.map((network) => ({ ...network, id: NETWORK_ID })));
+  });
+
+  const store = (path: string, content: string): Promise<void> =>
+    engine.writeFiles(replica.id, [{ path, content, mode: 0o400, uid: 0, gid: 0 }]);
+
+  it('is read as the history of rollouts, in version 2', async () => {
+    await store('/.zkd-rollout', ROLLOUT);
+    const earlier = { sequence: 2, isFinished: true, isUndone: true };
+    expect(await readHistory(engine, [replica])).toMatchObject({ sequence: 3, added: ['web-2'], earlier });
+  });
+
+  it('is read as the deliveries to its service, in version 1', async () => {
+    await store('/.zkd-deliveries', DELIVERIES);
+    const deliveries = await readStoredDeliveries(engine, 'web', [replica]);
+    expect(deliveries.get('/app.env')).toMatchObject({
+      root: '/config',
+      source: { kind: 'keys', prefix: 'app', format: 'dotenv' },
+      owner: { mode: 0o600 },
+      after: { kind: 'signal', signal: 'HUP' },
+    });
+  });
+
+  it('is read as the mark of "cluster stop --services", in version 1', async () => {
+    await store('/.zkd-asleep', SLEEP_MARK);
+    expect(await isAsleep(engine, { ...replica, startedAt: '2026-01-02T03:04:05.000Z' })).toBe(true);
+  });
+});
+
+describe('a znode', () => {
+  it('is read as the record of a worker', () => {
+    const record = parseRecord('/docker/jobs/jobs-1', Buffer.from(WORKER));
+    expect(record).toMatchObject({ address: null, port: null, problem: null });
+  });
+
+  it('is read as the owner of a lock, in version 2', () => {
+    expect(readDeclaration(Buffer.from(LOCK_OWNER))).toMatchObject({ outerSession: '0x1f', jobContainer: 'migrate' });
+  });
+});
+
+describe('the state of an agent', () => {
+  const pathOf = useFolder();
+
+  it('is read in version 2', async () => {
+    await writeFile(pathOf('zk.json'), AGENT_STATE);
+    const agents = new AgentStore({ XDG_STATE_HOME: pathOf('state') }, new FakeAgentProcesses());
+    expect(await agents.read(pathOf('zk.json'))).toMatchObject({ pid: 7, isAutomatic: true, scope: { cluster: 'zk' } });
+  });
+});
