@@ -28,6 +28,10 @@ describe('the examples for CI', () => {
     },
   );
 
+  it('include the script of the README, which is run as part of the guide', () => {
+    expect(findCodeBlock(read('README.md'), 'trap ')).toBe(findCodeBlock(read('docs/ci.md'), 'trap '));
+  });
+
   it('pass actionlint', { tags: ['actionlint'] }, () => {
     const workflows = ['github-actions.yml', 'github-service.yml'].map((name) => join(ROOT, EXAMPLES, name));
     expect(spawnSync(ACTIONLINT, workflows, { encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });

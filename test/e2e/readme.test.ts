@@ -15,13 +15,12 @@ it('the README works from top to bottom, and prints what it shows', async () => 
   ensembles.defer(() => removeContainers(`${service}-`));
   const page = readManual('README.md')
     .replaceAll(/\bzk\b/g, name)
-    .replaceAll(/\bbilling\b/g, service);
+    .replaceAll(/\bbilling\b/g, service)
+    .replaceAll('nginx:1.28', `${IMAGE} sleep 600`);
   const shown = readSteps(page.slice(page.indexOf('## Three commands')));
-  const confirmed = shown.map((step) =>
+  const steps = shown.map((step) =>
     step.command.startsWith('zkd znode restore') ? { ...step, command: `${step.command}\ny` } : step,
   );
-  const [, ...cleanUp] = /\*\*Clean up\*\* with `([^`]+)`/.exec(page) ?? [];
-  const steps = [...confirmed, ...cleanUp.map((command) => ({ command, shown: [] }))];
   // Other tests share the engine and the ports, and no image can be pulled.
   const failures = await followSteps(steps, { ZKD_CLUSTER_IMAGE: IMAGE, ZKD_CLIENT_PORT: 'auto', ZKD_CLUSTER: name });
   expect(failures).toEqual([expect.stringMatching(/^zkd doctor: exit 10\n/)]);
