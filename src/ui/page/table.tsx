@@ -101,8 +101,8 @@ export function Table<Row>({ rows, columns: definitions, empty, keyOf }: TablePr
         <tbody>
           {visible.map((row, index) => (
             <tr key={keyOf?.(row) ?? index}>
-              {columns.map(({ value, render = value }) => (
-                <td>{render(row) ?? <span class="faint">–</span>}</td>
+              {columns.map(({ title, value, render = value }) => (
+                <td data-title={title}>{render(row) ?? <span class="faint">–</span>}</td>
               ))}
             </tr>
           ))}
