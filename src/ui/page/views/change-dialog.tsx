@@ -80,6 +80,8 @@ function ChangeDialog({ initial, onClosed }: { readonly initial: ChangeRequest; 
     if (hasSucceeded && request.kind === 'import') goTo('znodes', { path: request.path });
   };
   const cancel = (event: Event): void => {
+    // A file field has an event with the same name, which bubbles.
+    if (event.target !== dialog.current) return;
     event.preventDefault();
     close();
   };

@@ -15,10 +15,12 @@ export function FileField({ file, onInput }: FileFieldProps) {
     selection.items.add(file);
     input.current.files = selection.files;
   }, []);
+  // If the user chooses the same file again, the browser sends `cancel`. Only the new `File` can read a changed file.
+  const reportFile = (): void => onInput(input.current?.files?.[0]);
   return (
     <label>
       File
-      <input ref={input} type="file" required onInput={({ currentTarget }) => onInput(currentTarget.files?.[0])} />
+      <input ref={input} type="file" required onInput={reportFile} onCancel={reportFile} />
     </label>
   );
 }
