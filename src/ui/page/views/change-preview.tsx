@@ -17,6 +17,7 @@ const Warnings = ({ texts }: { readonly texts: readonly string[] }) => (
 const Omitted = ({ count }: { readonly count: number }) =>
   count > 0 ? <li class="faint">and {count.toLocaleString('en')} more</li> : null;
 
+/** The warnings come first, because the user can apply a long plan without scrolling to its end. */
 export function ChangePreview({ preview }: { readonly preview: Preview }) {
   const { summary, count, lines, omittedLines, diff, warnings, notes, command } = preview;
   return (
@@ -24,6 +25,7 @@ export function ChangePreview({ preview }: { readonly preview: Preview }) {
       <p role="status">
         <b>{summary}</b>
       </p>
+      <Warnings texts={warnings} />
       {lines.length > 0 && (
         <ul class="plan" tabIndex={0} aria-label="Plan">
           {lines.map(({ sign, text }) => (
@@ -35,7 +37,6 @@ export function ChangePreview({ preview }: { readonly preview: Preview }) {
         </ul>
       )}
       {diff && <ValueDiff {...diff} />}
-      <Warnings texts={warnings} />
       {count > 0 && notes.length > 0 && <p class="faint">{notes.join(' ')}</p>}
       {(count > 0 || warnings.length > 0) && <Command text={command} />}
     </>
