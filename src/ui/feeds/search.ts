@@ -53,14 +53,17 @@ async function* findPaths(
 
 const isProgress = ({ nodesSoFar }: SearchResult): boolean => nodesSoFar !== null;
 
+/** Returns the text to search for. The browser puts a number and a space before it, which differ for each search. */
+const textOf = (argument: string): string => argument.replace(/^\d+ /, '');
+
 export const findNameFeed = {
   isProgress,
-  command(text: string) {
-    const { lastName, decodesNames } = parseNameSearch(text);
+  command(argument: string) {
+    const { lastName, decodesNames } = parseNameSearch(textOf(argument));
     return cmd`zkd znode find / --name ${toPattern(lastName)} ${decodesNames ? ['--decode'] : []}`;
   },
-  follow(text: string, context: FeedContext) {
-    const { lastName, decodesNames, isPath, matchesPath } = parseNameSearch(text);
+  follow(argument: string, context: FeedContext) {
+    const { lastName, decodesNames, isPath, matchesPath } = parseNameSearch(textOf(argument));
     const query = { name: new RegExp(toPattern(lastName), 'u'), decodesNames };
     const difference = isPath
       ? `The command cannot match paths, so it lists each name that contains “${lastName}”.`
@@ -71,9 +74,9 @@ export const findNameFeed = {
 
 export const findDataFeed = {
   isProgress,
-  command: (text: string) => cmd`zkd znode find / --data ${toPattern(text)}`,
-  follow(text: string, context: FeedContext) {
-    const query = { data: new RegExp(toPattern(text), 'u') };
+  command: (argument: string) => cmd`zkd znode find / --data ${toPattern(textOf(argument))}`,
+  follow(argument: string, context: FeedContext) {
+    const query = { data: new RegExp(toPattern(textOf(argument)), 'u') };
     const difference = context.showsSecrets ? null : 'Hidden data is not searched here, but the command searches it.';
     return findPaths({ query, isMatch: () => true, difference }, context);
   },

@@ -1,4 +1,5 @@
 /** The view of znodes: the tree, and next to it the selected znode or the search results. */
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { goTo, type Query } from '../address.js';
 import { ErrorBoundary } from '../error-boundary.js';
 import { useFeed } from '../live.js';
@@ -7,9 +8,16 @@ import { Tree } from './tree.js';
 import { Searching } from './tree-search.js';
 import { Znode } from './znode.js';
 
-function SearchResults({ text, inData }: { readonly text: string; readonly inData: boolean }) {
+interface SearchResultsProps {
+  readonly text: string;
+  readonly inData: boolean;
+  /** A new number starts the search again. */
+  readonly number: number;
+}
+
+function SearchResults({ text, inData, number }: SearchResultsProps) {
   return (
-    <Card title={`Search for “${text}”`} feed={useFeed(inData ? 'findData' : 'findName', text)}>
+    <Card title={`Search for “${text}”`} feed={useFeed(inData ? 'findData' : 'findName', `${number} ${text}`)}>
       {({ paths, difference, nodesSoFar }) => (
         <>
           {nodesSoFar !== null && <Searching nodes={nodesSoFar} />}
@@ -29,38 +37,55 @@ function SearchResults({ text, inData }: { readonly text: string; readonly inDat
   );
 }
 
-function submitSearch(event: Event): void {
-  event.preventDefault();
-  const form = new FormData(event.currentTarget as HTMLFormElement);
-  const { find = '', field = '' } = Object.fromEntries(form) as Query;
-  const isPath = find.startsWith('/') && field === 'name';
-  if (isPath) goTo('znodes', { path: find.replace(/(.)\/$/, '$1') });
-  else goTo('znodes', { find, field });
+/** Shows the search that the address names. Its fields keep their values while the user opens the results. */
+function SearchForm({ query, onSearch }: { readonly query: Query; readonly onSearch: () => void }) {
+  const [find, setFind] = useState('');
+  const [field, setField] = useState('name');
+  useLayoutEffect(() => {
+    if (query['find'] === undefined) return;
+    setFind(query['find']);
+    setField(query['field'] === 'data' ? 'data' : 'name');
+  }, [query['find'], query['field']]);
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    const isPath = find.startsWith('/') && field === 'name';
+    if (isPath) goTo('znodes', { path: find.replace(/(.)\/$/, '$1') });
+    else if (goTo('znodes', { find, field })) onSearch();
+  };
+  return (
+    <form role="search" onSubmit={submit}>
+      <input
+        type="search"
+        aria-label="Search"
+        placeholder="Search, or go to /a/path"
+        value={find}
+        onInput={({ currentTarget }) => setFind(currentTarget.value)}
+      />
+      <select aria-label="Search in" value={field} onInput={({ currentTarget }) => setField(currentTarget.value)}>
+        <option>name</option>
+        <option>data</option>
+      </select>
+    </form>
+  );
 }
 
-export function Znodes({ query: { path: requestedPath = '', find, field } }: { readonly query: Query }) {
+export function Znodes({ query }: { readonly query: Query }) {
+  const { path: requestedPath = '', find, field } = query;
   const path = requestedPath.startsWith('/') ? requestedPath : '/';
+  const [searchNumber, setSearchNumber] = useState(0);
   return (
     <div class="split">
       <aside class="card" aria-label="Tree">
-        <form role="search" onSubmit={submitSearch}>
-          <input
-            name="find"
-            type="search"
-            aria-label="Search"
-            placeholder="Search, or go to /a/path"
-            defaultValue={find}
-          />
-          <select name="field" aria-label="Search in">
-            <option>name</option>
-            <option>data</option>
-          </select>
-        </form>
+        <SearchForm query={query} onSearch={() => setSearchNumber(searchNumber + 1)} />
         <Tree selected={path} />
       </aside>
       <div class="stack">
         <ErrorBoundary key={find ?? path}>
-          {find ? <SearchResults key={find} text={find} inData={field === 'data'} /> : <Znode key={path} path={path} />}
+          {find ? (
+            <SearchResults key={find} text={find} inData={field === 'data'} number={searchNumber} />
+          ) : (
+            <Znode key={path} path={path} />
+          )}
         </ErrorBoundary>
       </div>
     </div>
