@@ -207,6 +207,8 @@ it.each([
 it.each([
   ['/', 'root'],
   ['/app/größe.json', 'größe.json'],
+  ['/हिन्दी', 'हिन्दी'],
+  [`/${'ह'.repeat(100)}`, 'ह'.repeat(80)],
   ['/-rf', '_rf'],
   ['/.profile', '_profile'],
   ['/a b;$(c)', 'a_b___c_'],
