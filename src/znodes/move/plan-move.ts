@@ -18,6 +18,7 @@ import { DEFAULT_COUNTER_LIMIT, type CounterScope } from '../transfer/counters.j
 import { resumeImporterIdentity } from '../transfer/importer-key.js';
 import { inheritAcl } from '../transfer/inherit-acl.js';
 import { findRemovalDangers } from '../tree/application-check.js';
+import { checkAncestor } from '../tree/ephemeral-ancestor.js';
 import { accessDeniedError } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 import type { Revision } from '../tree/revision.js';
@@ -240,7 +241,9 @@ async function findLowerCounters(
 async function findParentsToCreate(session: ZooKeeperSession, { to, parents }: MoveRequest): Promise<string[]> {
   const missing: string[] = [];
   for (let path = parentPath(to); path !== null; path = parentPath(path)) {
-    if ((await readStat(session, path)) !== null) break;
+    const stat = await readStat(session, path);
+    checkAncestor(to, path, stat);
+    if (stat !== null) break;
     missing.unshift(path);
   }
   if (missing.length > 0 && !parents) throw parentMissingError(to, '--parents');

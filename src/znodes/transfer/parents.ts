@@ -1,5 +1,6 @@
 /** Finds the parents that must be created before a tree can be written. */
 import { parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { checkAncestor } from '../tree/ephemeral-ancestor.js';
 import { readStat } from '../tree/removal-guard.js';
 import { listPathsToRoot } from '../tree/secrecy.js';
 import { inheritAcl } from './inherit-acl.js';
@@ -22,7 +23,10 @@ export type ParentAcl = (path: string) => Promise<Acl | undefined> | Acl | undef
 /** Returns the sequence counter that a parent has in the source, if that is known. */
 export type ParentCounter = (path: string) => number | undefined;
 
-/** Returns the parents of `target` that are missing or still have a temporary ACL from an interrupted run, top down. */
+/**
+ * Returns the parents of `target` that are missing or still have a temporary ACL from an interrupted run, top down.
+ * Rejects with `conflict` if a parent is ephemeral.
+ */
 export async function findMissingParents(
   session: ZooKeeperSession,
   target: string,
@@ -35,8 +39,9 @@ export async function findMissingParents(
     .filter((path) => path !== '/' || session.chroot !== null);
   const missing: MissingParent[] = [];
   for (const path of candidates.toReversed()) {
-    const exists = (await readStat(session, path)) !== null;
-    const acl = exists
+    const stat = await readStat(session, path);
+    checkAncestor(target, path, stat);
+    const acl = stat
       ? await readUnfinishedAcl(session, path)
       : ((await aclOf(path)) ?? (await inheritFrom(missing.at(-1), session, path)));
     if (acl === undefined) continue;

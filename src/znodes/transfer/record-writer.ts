@@ -3,6 +3,7 @@
  */
 import { hasReason } from '../../errors.js';
 import { isWorldReadable, KEEPER_ROOT, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { checkNearestAncestor } from '../tree/ephemeral-ancestor.js';
 import { concernsNodeOnly, type Failures } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 import { StalePlanError } from '../tree/revision.js';
@@ -87,6 +88,8 @@ export class RecordWriter {
         planned: plan?.checksRevisions ? planned : undefined,
         signal,
       });
+      if (dryRun && writeAction === 'created' && branch.parent && branch.parent.outcome !== 'created')
+        await checkNearestAncestor(session, path);
       // A node that an interrupted run left with temporary ACL entries counts as changed, because they are removed.
       const action = writeAction === 'unchanged' && branch.isResumed ? 'changed' : writeAction;
       this.didLastNodeExist = action !== 'created';

@@ -41,6 +41,8 @@ describe('a dry run', () => {
     ['set', ['/app/lock/below', 'x', '--create'], 4],
     ['set', ['/app/lock/far/below', 'x', '--parents'], 4],
     ['set', ['/app/config', 'x', '--version', '7'], 4],
+    ['cp', ['/app/config', '/app/lock/far/below'], 4],
+    ['mv', ['/app/config', '/app/lock/below', '--yes'], 4],
     ['acl:set', ['/none', 'world:anyone:r'], 3],
     ['acl:set', ['/app', 'auth::cdrwa'], 2],
     ['acl:set', ['/app', 'world:anyone:r', '--version', '7'], 4],
@@ -49,6 +51,13 @@ describe('a dry run', () => {
   ])('of znode %s %j fails like the real run', async (id, argv, exitCode) => {
     expect(await world.run(id, argv, { env })).toMatchObject({ exitCode });
     expect(await world.run(id, argv)).toMatchObject({ exitCode });
+  });
+
+  it('of znode cp finds the children that an ephemeral znode in the target cannot get', async () => {
+    world.znodes.put('/other/lock/child/below', { data: '' });
+    zxid = world.znodes.tree.zxid;
+    const { exitCode, stderr } = await world.run('cp', ['/other', '/app'], { env });
+    expect([exitCode, stderr]).toEqual([9, expect.stringContaining('2 znodes could not be written')]);
   });
 
   it('of znode rm counts the ephemeral znodes in its document', async () => {

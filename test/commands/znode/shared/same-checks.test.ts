@@ -127,6 +127,12 @@ const refused = (change: Change, problem: RegExp): Case => ({
   uiRejects: 'refused',
   commandFails: 'refused',
 });
+const belowEphemeral = (change: Change): Case => ({
+  prepare: after(addEphemeral, change),
+  problems: [/cannot be created: "\/app\/lock" is ephemeral/],
+  uiRejects: 'conflict',
+  commandFails: 'conflict',
+});
 
 const CASES: Readonly<Record<string, Case>> = {
   'a delete of a tree': harmless(() => remove('/app')),
@@ -158,6 +164,7 @@ const CASES: Readonly<Record<string, Case>> = {
     problems: [/is ephemeral/],
     uiRejects: 'refused',
   },
+  'a copy below a lock': belowEphemeral(copy('/app/vault', '/app/lock/a/b')),
   'a copy of a queue': harmless((tree) => {
     for (const number of [0, 1]) tree.put(`/app/queue/n-000000000${number}`, '');
     tree.remove('/app/queue/n-0000000000');
@@ -168,6 +175,7 @@ const CASES: Readonly<Record<string, Case>> = {
   'a move out of a closed parent': exposing(after(closeVault, move('/app/vault/key', '/moved'))),
   'a move of a Solr collection': warned(after(addSolr, move('/collections/shop', '/moved')), /Solr's .* "shop"/),
   'a move into /zookeeper': refused(move('/app', '/zookeeper/moved'), /its own data/),
+  'a move below a lock': belowEphemeral(move('/app/vault', '/app/lock/a')),
   'a move of a tree with a lock': {
     ...refused(move('/app', '/moved'), /is ephemeral/),
     prepare: after(addEphemeral, move('/app', '/moved')),
