@@ -5,7 +5,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { absolutePath, checkCopyRoots, planCopy, planRevert, Scratch } from '../../znodes/index.js';
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
-import { rejectRisks } from './risks.js';
+import { explainOverride, rejectRisks } from './risks.js';
 import { rehearsePlan, writePlan } from './write-plan.js';
 
 function unreadableError(path: string, part: string): ZkdError {
@@ -23,7 +23,9 @@ export async function planTreeCopy(from: string, to: string, context: PlanContex
   rejectRisks(await checkCopyRoots(source, target, { mode: 'create' }), { command }, context);
   const scratch = new Scratch();
   defer(() => scratch.close());
-  const copy = await planCopy(source, target, { mode: 'create', scratch, signal });
+  const copy = await planCopy(source, target, { mode: 'create', scratch, signal }).catch((error: unknown) => {
+    throw explainOverride(error, { command });
+  });
   if (copy.failure) throw copy.failure.error;
   async function* readRecords() {
     for await (const record of copy.readRecords()) {

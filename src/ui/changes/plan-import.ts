@@ -7,6 +7,7 @@ import { planMissingImport, readStat, Scratch, type MissingImportPlan } from '..
 import { checkFileSize, checkUnpackedSize, type ChosenFile } from './chosen-file.js';
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
+import { explainOverride, USE_COMMAND } from './risks.js';
 import { rehearsePlan, writePlan } from './write-plan.js';
 
 const NOT_IMPORTED = 'The file cannot be imported.';
@@ -15,7 +16,7 @@ const NOT_IMPORTED = 'The file cannot be imported.';
 function explainFailure(error: unknown, command: Advice): unknown {
   if (!(error instanceof ZkdError)) return error;
   if (hasReason(error, 'invalid-export')) return error.with({ message: `${NOT_IMPORTED} ${error.message}` });
-  if (!hasCode(error, 'partial')) return error;
+  if (!hasCode(error, 'partial')) return explainOverride(error, { command });
   return new ZkdError('refused', `${NOT_IMPORTED} ${messageOf(error.cause)}`, {
     suggestions: ['To import the other znodes, use the command:', command],
   });
@@ -28,9 +29,7 @@ function describeSkipped({ counts: { kept, unchanged, leftOut } }: MissingImport
   const existing = kept + unchanged;
   if (existing > 0) {
     const subject = formatCount(existing, 'znode of the file exists', 'znodes of the file exist');
-    warnings.push(
-      `${subject} already, and will not be changed. To overwrite data, run the command below with --mode overwrite`,
-    );
+    warnings.push(`${subject} already, and will not be changed. To overwrite data, ${USE_COMMAND} --mode overwrite`);
   }
   if (leftOut > 0) warnings.push(`${formatCount(leftOut, 'ephemeral znode is', 'ephemeral znodes are')} left out`);
   return warnings;

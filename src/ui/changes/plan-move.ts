@@ -11,6 +11,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { applyMove, planMove, type CounterReport } from '../../znodes/index.js';
 import { linesOf } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
+import { USE_COMMAND } from './risks.js';
 
 export async function planTreeMove(from: string, to: string, context: PlanContext): Promise<Plan> {
   const { session, signal, warn, onProgress } = context;
@@ -37,7 +38,7 @@ export async function planTreeMove(from: string, to: string, context: PlanContex
       };
       try {
         const onCounters = (report: CounterReport): void => {
-          for (const warning of counterWarnings(report)) warn(warning);
+          for (const warning of counterWarnings(report, USE_COMMAND)) warn(warning);
         };
         await applyMove(session, plan, { signal, onStarted, onCounters, onProgress: reportPhase });
       } catch (error) {

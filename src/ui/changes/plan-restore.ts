@@ -11,6 +11,7 @@ import { absolutePath } from '../../znodes/index.js';
 import { describeFiles } from '../data-files.js';
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
+import { USE_COMMAND } from './risks.js';
 import { rehearsePlan, warnOfFollowUps, writePlan } from './write-plan.js';
 
 const UNCLEAR_START = 'The start of this deletion is unclear, and the plan uses the most likely one. For the others:';
@@ -40,7 +41,7 @@ export async function planRestore(path: string, id: string, context: PlanContext
     warn([text, ...ui.renderSuggestions(details)].join('\n'));
   const counters = await rehearsePlan(plan, 'all', context);
   const versions = plan.previewVersions();
-  for (const warning of versionWarnings(versions)) warn(warning);
+  for (const warning of versionWarnings(versions, USE_COMMAND)) warn(warning);
   const raisedCounters = counters ? describeRaisedCounters(counters, 'Will raise') : [];
   const raised = [...describeRaisedVersions(versions, 'Will raise'), ...raisedCounters];
   return {

@@ -20,11 +20,27 @@ const REJECTIONS: Readonly<Partial<Record<Risk['kind'], Rejection>>> = {
 
 type Alternative = Pick<Plan, 'command' | 'commandNotes' | 'isCommandUnchecked'>;
 
-const textOf = (risk: Risk, { ui }: PlanContext): string => ui.renderSuggestions([describeRisk(risk)]).join('\n');
+/** The web UI has no flags, so a warning that suggests one refers to the command that the dialog shows. */
+export const USE_COMMAND = 'run the command below with';
+
+const textOf = (risk: Risk, { ui }: PlanContext): string =>
+  ui.renderSuggestions([describeRisk(risk, [], USE_COMMAND)]).join('\n');
 
 function suggestCommand({ command, commandNotes = [] }: Alternative, flags: readonly string[] = []): Suggestion[] {
   const withFlags = command.mapCommands((words) => [...words, ...flags]);
   return ['If that is what you want, use the command:', withFlags, ...commandNotes];
+}
+
+function suggestOverrides(error: ZkdError, plan: Alternative, flags: readonly string[]): ZkdError {
+  const notes = error.suggestions.filter((suggestion) => !String(suggestion).startsWith('--'));
+  return error.with({ suggestions: [...notes, ...suggestCommand(plan, flags)] });
+}
+
+/** If a flag overrides an error of a planner, suggests the complete command instead of that flag. */
+export function explainOverride(error: unknown, plan: Alternative): unknown {
+  if (!(error instanceof ZkdError)) return error;
+  const { override } = error.details;
+  return typeof override === 'string' ? suggestOverrides(error, plan, [override]) : error;
 }
 
 /** Throws for the first risk that the command refuses. The web UI has no override. */
@@ -34,8 +50,7 @@ function throwRejections(risks: readonly Risk[], plan: Alternative): void {
   if (!first) return;
   const overrides = new Set(rejections.map(({ details }) => String(details['override'])));
   if (plan.isCommandUnchecked) throw first.with({ suggestions: suggestCommand(plan) });
-  const notes = first.suggestions.filter((suggestion) => !String(suggestion).startsWith('--'));
-  throw first.with({ suggestions: [...notes, ...suggestCommand(plan, [...overrides])] });
+  throw suggestOverrides(first, plan, [...overrides]);
 }
 
 /** Throws for the first risk that the web UI does not accept. */

@@ -6,7 +6,7 @@ import { ZkdError } from '../../errors.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { rehearse, type CounterReport, type RevertPlan, type VersionReport } from '../../znodes/index.js';
 import type { PlanContext } from './plan.js';
-import { warnOfRisks } from './risks.js';
+import { USE_COMMAND, warnOfRisks } from './risks.js';
 
 /** Adds to the preview what the write will leave undone. Returns what it will do to the sequence counters. */
 export async function rehearsePlan(
@@ -15,7 +15,7 @@ export async function rehearsePlan(
   context: PlanContext,
 ): Promise<CounterReport | undefined> {
   const { counters, risks } = await rehearse(plan, { counters: scope, signal: context.signal });
-  for (const warning of counters ? counterWarnings(counters) : []) context.warn(warning);
+  for (const warning of counters ? counterWarnings(counters, USE_COMMAND) : []) context.warn(warning);
   warnOfRisks(risks, context);
   return counters;
 }
@@ -37,11 +37,11 @@ export async function writePlan(
     onProgress(written);
   };
   const onVersions = (report: VersionReport): void => {
-    for (const warning of versionWarnings(report)) warn(warning);
+    for (const warning of versionWarnings(report, USE_COMMAND)) warn(warning);
   };
   const onUnfinished = (paths: readonly string[]): void => warn(describeUnfinished(paths, 'Run the command below'));
   const result = await plan.write({ counters, signal, onNode, onVersions, onUnfinished });
-  for (const warning of counterWarnings(result.counters)) warn(warning);
+  for (const warning of counterWarnings(result.counters, USE_COMMAND)) warn(warning);
   if (counters === 'created' && result.counters.lowWithSequentialChildren > 0)
     throw new ZkdError('partial', REUSED_NUMBERS);
   return result.created + result.changed + result.parents.length;

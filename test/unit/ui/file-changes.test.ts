@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { ZkdError } from '../../../src/errors.js';
 import type { Suggestion } from '../../../src/runtime/text/suggestion.js';
 import type { AppliedChange, Preview } from '../../../src/ui/changes/plan.js';
 import type { UiContext } from '../../../src/ui/context.js';
@@ -181,6 +182,15 @@ describe('an import', () => {
     await expect(preview('import', '/copy', Buffer.from(file))).rejects.toThrow(
       /"\/copy\/b".*exceeds the servers' limit/,
     );
+  });
+
+  it('suggests the complete command if only a flag allows it', async () => {
+    await world.session.setAcl('/app', CLOSED);
+    const masked = String(await exportOf('/app/a')).replaceAll(digestId('ops:password'), 'ops:x');
+    for (const path of ['/app/a', '/app/b', '/app']) await world.session.delete(path);
+    const error: unknown = await preview('import', '/app/a', Buffer.from(masked)).catch((thrown: unknown) => thrown);
+    const suggestions = error instanceof ZkdError ? error.suggestions.map(String) : [];
+    expect(suggestions.at(-1)).toBe("zkd znode import 'my file' /app/a --ignore-acl");
   });
 
   it('keeps the sequence counter of a new parent', async () => {

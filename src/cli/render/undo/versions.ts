@@ -14,14 +14,15 @@ export function describeRaisedVersions(report: VersionReport, verb: 'Would raise
   ];
 }
 
-export function versionWarnings(report: VersionReport): string[] {
+/** `use` is the phrase that comes before a suggested flag. */
+export function versionWarnings(report: VersionReport, use = 'use'): string[] {
   const describe = ({ path, expected, outcome }: VersionResult): string =>
     `The version of ${formatNodeCount(report[outcome])} stays too low for the application; that of "${path}" was ${expected}`;
   const warnings: string[] = [];
   const overLimit = findLargest(report, 'overLimit');
   if (overLimit)
     warnings.push(
-      `${describe(overLimit)}. To raise it, use ${String(cmd`--counter-limit ${report.neededLimit}`)}. ` +
+      `${describe(overLimit)}. To raise it, ${use} ${String(cmd`--counter-limit ${report.neededLimit}`)}. ` +
         `That also writes ${describeCost(report.logBytes.overLimit)}`,
     );
   const failed = findLargest(report, 'failed');

@@ -16,8 +16,11 @@ export function describeRaisedCounters(report: CounterReport, verb: 'Would raise
   return [`${verb} the sequence counter of ${list}. In total, that ${verb === 'Raised' ? 'wrote' : 'writes'} ${cost}`];
 }
 
-/** Returns the warnings about sequence counters. Parent znodes with the same problem share one warning. */
-export function counterWarnings(report: CounterReport): string[] {
+/**
+ * Returns the warnings about sequence counters. Parent znodes with the same problem share one warning. `use` is the
+ * phrase that comes before a suggested flag.
+ */
+export function counterWarnings(report: CounterReport, use = 'use'): string[] {
   const describeReuse = (outcome: CounterOutcome): string => {
     const list = listCounters(report, outcome, ({ found, expected }) => `(next number ${found}, was ${expected})`);
     return `New sequential znodes will get numbers that were already used below ${list}`;
@@ -26,17 +29,17 @@ export function counterWarnings(report: CounterReport): string[] {
   const warnings: string[] = [];
   if (report.skipped > 0)
     warnings.push(
-      `${describeReuse('skipped')}. To raise the counters, add --keep-counters. That writes ${describeCost(logBytes.skipped)}`,
+      `${describeReuse('skipped')}. To raise the counters, ${use} --keep-counters. That writes ${describeCost(logBytes.skipped)}`,
     );
   if (report.overLimit > 0) {
     const cost = describeCost(logBytes.overLimit + logBytes.skipped);
     warnings.push(
       `${describeReuse('overLimit')}. The gap exceeds the counter limit; to raise the counters, ` +
-        `use ${String(cmd`--keep-counters --counter-limit ${neededLimit}`)}. That also writes ${cost}`,
+        `${use} ${String(cmd`--keep-counters --counter-limit ${neededLimit}`)}. That also writes ${cost}`,
     );
   }
   const [failed] = withOutcome(report, 'failed');
-  if (failed) warnings.push(`${describeReuse('failed')}. ${failed.error}. When that is fixed, add --keep-counters`);
+  if (failed) warnings.push(`${describeReuse('failed')}. ${failed.error}. When that is fixed, ${use} --keep-counters`);
   if (report.overtaken > 0) {
     const list = listCounters(report, 'overtaken', ({ expected }) => `(numbers below ${expected})`);
     warnings.push(

@@ -28,8 +28,8 @@ function describeSkippedReserved(acl: readonly AclEntry[], flags: readonly strin
   return advice`"/zookeeper" is skipped, so it and the quotas below it keep their ACLs. To give them the same ACL:\n  ${commands}`;
 }
 
-/** `flags` are added to the commands that the text suggests. */
-export function describeRisk(risk: Risk, flags: readonly string[] = []): Suggestion {
+/** `flags` are added to the commands that the text suggests. `use` is the phrase before a suggested flag. */
+export function describeRisk(risk: Risk, flags: readonly string[] = [], use = 'use'): Suggestion {
   switch (risk.kind) {
     case 'ephemerals':
       return 'Ephemeral znodes belong to running clients, which may lose a lock. They cannot be restored';
@@ -60,7 +60,7 @@ export function describeRisk(risk: Risk, flags: readonly string[] = []): Suggest
     case 'ephemeral-source':
       return `Znode "${risk.path}" is ephemeral, so it is not copied`;
     case 'reset-counters':
-      return `These sequence counters will be lower after the move: ${listPaths(risk.paths)}. To keep them, add --keep-counters and a sufficient --counter-limit`;
+      return `These sequence counters will be lower after the move: ${listPaths(risk.paths)}. To keep them, ${use} --keep-counters and a sufficient --counter-limit`;
     case 'unreadable-quotas':
       return 'zkd may not read the quotas. If the tree has one, it stays at the old path';
     case 'reset-versions':
