@@ -1,14 +1,15 @@
 /** Plans to create the znodes of an export that are missing at a path. */
+import { counterWarnings } from '../../cli/render/znode/counters.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { cmd, type Advice } from '../../runtime/text/suggestion.js';
-import { planMissingImport, readStat, Scratch, type MissingImportPlan } from '../../znodes/index.js';
+import { planMissingImport, readStat, rehearse, Scratch, type MissingImportPlan } from '../../znodes/index.js';
 import { checkFileSize, checkUnpackedSize, type ChosenFile } from './chosen-file.js';
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
-import { explainOverride, USE_COMMAND } from './risks.js';
-import { rehearsePlan, writePlan } from './write-plan.js';
+import { explainOverride, USE_COMMAND, warnOfRisks } from './risks.js';
+import { writePlan } from './write-plan.js';
 
 const NOT_IMPORTED = 'The file cannot be imported.';
 
@@ -56,7 +57,10 @@ export async function planFileImport(path: string, file: ChosenFile, context: Pl
   // A user who selects the parent of a deleted tree may expect the tree to appear below it.
   if (plan.source !== path && plan.changeCount > 0 && (await readStat(session, path)) !== null)
     warn(`This puts the children of "${plan.source}" directly in "${path}". To keep them apart, enter a new path`);
-  await rehearsePlan(plan, 'created', context);
+  // Only the dry run of the whole file knows the counters of existing parents, because the plan leaves those out.
+  for (const warning of counterWarnings(plan.counts.counters, USE_COMMAND)) warn(warning);
+  const { risks } = await rehearse(plan, { counters: 'none', signal });
+  warnOfRisks(risks, context);
   const count = plan.changeCount > 0 ? plan.changeCount + plan.parents.length : 0;
   return {
     summary: count > 0 ? `Create ${formatNodeCount(count)}` : 'No znode of the file is missing',

@@ -9,14 +9,13 @@ import { planImport } from './import.js';
 import type { MissingParent } from './parents.js';
 import type { TreeRecord } from './record-format.js';
 import { planWrites, type PlanOptions, type RevertPlan } from './revert-plan.js';
-import type { WriteCounts } from './write-counts.js';
-import type { WriteTreeOptions } from './write-tree-options.js';
+import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 
 export interface MissingImportPlan extends RevertPlan {
   /** The path that was exported. */
   readonly source: string;
   /** What `planImport` would do with the same file. `changed` counts the znodes that an interrupted run has left. */
-  readonly counts: WriteCounts;
+  readonly counts: WriteTreeResult;
 }
 
 const CHUNK_BYTES = 64 * KIB;

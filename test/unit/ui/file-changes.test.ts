@@ -202,6 +202,13 @@ describe('an import', () => {
     expect(next).toBe('/copy/item-0000000005');
   });
 
+  it('warns if the sequence counter of an existing parent stays too low', async () => {
+    world.server.put('/app/item-0000000009');
+    world.server.put('/copy');
+    const { warnings } = await preview('import', '/copy', await exportOf('/app'));
+    expect(warnings).toContainEqual(expect.stringMatching(/already used below "\/copy".*below with --keep-counters/));
+  });
+
   it('does not reveal whether the file has the same data as a hidden znode', async () => {
     await world.session.setAcl('/app', CLOSED);
     const file = await exportOf('/app/a');
