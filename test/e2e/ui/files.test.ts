@@ -1,11 +1,13 @@
 /** Tests Download, Export, Upload and Import of the web UI, in Chromium and on a real ensemble. */
 // @module-tag chromium
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { request as httpRequest } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import type { Download, Page } from 'playwright-core';
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { MAX_FILE_BYTES } from '../../../src/ui/files.js';
 import { createNode } from '../../../src/znodes/index.js';
 import { openSession, parseAcl, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
@@ -199,4 +201,75 @@ it('rejects a file above the limit without sending it, and names the command', a
   const [request] = await Promise.all([page.waitForRequest('**/api/preview-file'), press(page, 'Preview')]);
   await see(page, /limit of 64 MB[^]*zkd znode import large.jsonl \/absent --cluster/);
   expect(Number(await request.headerValue('content-length'))).toBeLessThan(1000);
+});
+
+it('keeps the dialog open if the file picker is cancelled, and reads a file that is chosen again', async () => {
+  await put('/repaired/child', 'data');
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-ui-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const path = join(folder, 'tree.jsonl');
+  await writeFile(path, 'damaged');
+  const page = await open('/repaired', '--write');
+  const { buffer } = await save(page, 'Export');
+  await press(page, 'Close');
+  await press(page, 'Import');
+  await page.getByRole('textbox', { name: 'Path' }).fill('/repaired-copy');
+  const field = page.getByLabel('File', { exact: true });
+  await field.dispatchEvent('cancel', { bubbles: true });
+  expect(await page.getByRole('dialog').isVisible()).toBe(true);
+
+  await field.setInputFiles(path);
+  await press(page, 'Preview');
+  await see(page, 'The file cannot be imported');
+  await writeFile(path, buffer);
+  await field.setInputFiles(path);
+  await press(page, 'Preview');
+  await see(page, /Create 2 znodes[^]*\/repaired-copy\/child/);
+  await page.keyboard.press('Escape');
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+});
+
+it('rejects the preview of an import at or below an ephemeral znode', async () => {
+  await put('/mortal/tree/child', 'data');
+  await session.create('/mortal/lock', Buffer.alloc(0), { mode: 'ephemeral' });
+  const page = await open('/mortal/tree', '--write');
+  const file = await save(page, 'Export');
+  await press(page, 'Close');
+  await choose(page, 'Import', file.name, file.buffer);
+  for (const target of ['/mortal/lock', '/mortal/lock/a/b']) {
+    await page.getByRole('textbox', { name: 'Path' }).fill(target);
+    await press(page, 'Preview');
+    await see(page, new RegExp(`"${target}[^"]*" cannot be created: "/mortal/lock" is ephemeral`));
+  }
+});
+
+it('keeps the combining marks in the name of a download', async () => {
+  await put('/हिन्दी', 'data');
+  const page = await open('/हिन्दी');
+  await press(page, 'Download');
+  await see(page, 'received the file "हिन्दी"');
+});
+
+it('shows the warnings and the buttons of a long preview in a small window, and says where flags belong', async () => {
+  for (let index = 0; index < 30; index += 1) await put(`/long/tree/child-${index}`, 'data');
+  await put('/long/target/child-0', 'other data');
+  await session.create('/long/tree/lock', Buffer.alloc(0), { mode: 'ephemeral' });
+  const page = await open('/long/tree', '--write');
+  const file = await save(page, 'Export');
+  await press(page, 'Close');
+  await page.setViewportSize({ width: 500, height: 700 });
+  await choose(page, 'Import', file.name, file.buffer);
+  await page.getByRole('textbox', { name: 'Path' }).fill('/long/target');
+  await press(page, 'Preview');
+  await see(page, 'Create 29 znodes');
+  const listCovered = `[...document.querySelectorAll('dialog .buttons button, dialog .notice')].filter((element) => {
+    const { x, width, bottom } = element.getBoundingClientRect();
+    return !element.contains(document.elementFromPoint(x + width / 2, bottom - 2));
+  }).map((element) => element.innerText)`;
+  await page.evaluate("document.querySelector('dialog').scrollTop = 0");
+  expect(await page.evaluate(listCovered)).toEqual([]);
+  const warnings = (await page.locator('dialog .notice').allInnerTexts()).join('\n');
+  expect(warnings).toContain('run the command below with --keep-counters');
+  expect(warnings).not.toMatch(/(?<!command below with) --\w/);
+  await expectAccessible(page);
 });

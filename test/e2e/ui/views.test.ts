@@ -92,6 +92,46 @@ describe('the view of znodes', () => {
     await expectHarmless(page);
     await expectAccessible(page);
   });
+
+  it('searches again on Enter, and still searches in data after a reload', async () => {
+    await put('/again/first', '7 needles');
+    await put('/again/other', '8 needles');
+    const page = await open('znodes');
+    await page.getByLabel('Search in').selectOption('data');
+    await search(page, '7 needles');
+    await put('/again/second', '7 needles');
+    await page.getByRole('searchbox').press('Enter');
+    await expect.poll(() => textsOf(page, 'td')).toEqual(['/again/first', '/again/second']);
+
+    await load(page, page.url());
+    expect(await page.getByLabel('Search in').inputValue()).toBe('data');
+    await page.getByLabel('Search in').selectOption('name');
+    await search(page, 'again');
+    await page.goBack();
+    await see(page, 'Search for “7 needles”');
+    expect(await page.getByRole('searchbox').inputValue()).toBe('7 needles');
+    expect(await page.getByLabel('Search in').inputValue()).toBe('data');
+  });
+});
+
+it('the tables of sessions and locks fit into a narrow window, and keep short paths on one line', async () => {
+  const [other, page] = await Promise.all([connect(), open('sessions')]);
+  onTestFinished(() => other.close());
+  await joinQueue(other, '/narrow/nightly', 'billing');
+  const listOverflowing = `[...document.querySelectorAll('td')]
+    .filter((cell) => cell.getBoundingClientRect().right > cell.closest('.card').getBoundingClientRect().right)
+    .map((cell) => cell.innerText)`;
+  for (const view of ['sessions', 'locks']) {
+    await showView(page, view);
+    const link = page.getByRole('cell').getByRole('link', { name: '/narrow/nightly', exact: true });
+    for (const width of [500, 600, 800]) {
+      await page.setViewportSize({ width, height: 700 });
+      await expect.poll(async () => (await link.boundingBox())?.height).toBeLessThan(25);
+      expect(await page.evaluate(listOverflowing)).toEqual([]);
+    }
+    await page.setViewportSize({ width: 500, height: 700 });
+    await expectAccessible(page);
+  }
 });
 
 describe('locks', () => {
