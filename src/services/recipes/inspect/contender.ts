@@ -67,8 +67,8 @@ export interface Contender extends QueuedNode {
  * the owner's address does not count as a name.
  */
 export function contenderName({ data: stored, owner }: Pick<Contender, 'data' | 'owner'>): string | null {
-  // kazoo writes the name of a semaphore's waiter as a bytes literal of Python.
-  const data = stored?.replace(/^b'([^'\\]+)'$/, '$1') ?? null;
+  // kazoo writes the name of a semaphore's waiter as a bytes literal of Python, even if the name is empty.
+  const data = stored?.replace(/^b'([^'\\]*)'$/, '$1') ?? null;
   if (data === null || owner.declared !== null || owner.address?.startsWith(`${data}:`)) return null;
   // A long name may have a statement with brackets and line breaks, as those of Hive do. JSON is never a name.
   const pattern = isLongName(data) ? /^[^\s{[\p{Cc}][\P{Cc}\t\r\n]*$/u : /^[^\p{Cc}{[]+$/u;

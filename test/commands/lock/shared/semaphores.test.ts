@@ -28,6 +28,13 @@ describe('a semaphore of kazoo on a znode that existed before', () => {
     expect(stdout).toContain('"worker-3"');
   });
 
+  it('shows no name for a waiter whose bytes literal is empty', async () => {
+    world.znodes.put(KAZOO_WAITER, { data: "b''" });
+    const { stdout } = await world.run('lock:inspect', [PATH]);
+    expect(stdout).toContain('kazoo-semaphore');
+    expect(stdout).not.toContain("b'");
+  });
+
   it('is recognized only by its sibling, which may be empty', async () => {
     world.znodes.put(LEASE);
     expect(await world.run('lock:inspect', [PATH, '--check'])).toMatchObject({ exitCode: 3 });
