@@ -46,11 +46,15 @@ export function replaceAddress(...target: LinkTarget): boolean {
   return true;
 }
 
-/** Moves the token from the URL to local storage, because people copy and share URLs. Returns whether it had one. */
-function storeToken(): boolean {
-  const [, token] = /^#token=([\w-]+)/.exec(location.hash) ?? [];
-  if (token) writeStored('token', token);
-  return token !== undefined;
+/**
+ * Moves the token from the URL to local storage, because people copy and share URLs. Returns the address to show, which
+ * may follow the token, as in `#token=TOKEN#/locks`.
+ */
+function takeToken(defaultHash: string): string {
+  const [, token, hash] = /^#token=([\w-]+)(#\/.*)?/.exec(location.hash) ?? [];
+  if (token === undefined) return location.hash;
+  writeStored('token', token);
+  return hash ?? defaultHash;
 }
 
 export const readToken = (): string => readStored('token') ?? '';
@@ -61,7 +65,7 @@ function onHistoryMove(): void {
   const newPosition = location.hash === accepted.hash ? accepted.position : accepted.position + 1;
   const position = readPosition() ?? newPosition;
   // The URL of a restarted zkd only renews the token, so that an open form can still be saved.
-  const hash = storeToken() ? accepted.hash : location.hash;
+  const hash = takeToken(accepted.hash);
   if (hash === accepted.hash || confirmLeaving()) {
     accept(hash, position);
     return;
@@ -70,7 +74,7 @@ function onHistoryMove(): void {
   if (position !== accepted.position) history.go(accepted.position - position);
 }
 
-accept(storeToken() ? linkTo('overview') : location.hash, accepted.position);
+accept(takeToken(linkTo('overview')), accepted.position);
 addEventListener('popstate', onHistoryMove);
 
 export function useAddress(): { readonly view: string; readonly query: Query } {
