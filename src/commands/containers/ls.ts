@@ -3,20 +3,14 @@ import { boolean } from '@oclif/core/flags';
 import { outputFlag } from '../../cli/flags/common/output.js';
 import { rootFlag, tagFilterFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
-import { describeEmptyRegistry, type EmptyRegistry } from '../../cli/render/services/empty-registry.js';
-import { describeUnregistered, summarizeUnregistered } from '../../cli/render/services/unregistered.js';
-import { findSelectedContainer, selectRecordsOf } from '../../cli/shared/named-listing.js';
-import { readListing, type RegistryListing } from '../../cli/shared/registry-listing.js';
-import { warnIfChrootIsMissing } from '../../cli/target/missing-chroot.js';
+import { describeEmptyRegistry } from '../../cli/render/services/empty-registry.js';
+import { listContainers, needsAgent } from '../../cli/shared/container-listing.js';
+import { readListing } from '../../cli/shared/registry-listing.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import {
-  NO_EXPLANATION,
-  listServiceRows,
-  readRegistry,
   startAgentCommand,
   viewEngine,
   withTags,
-  type Explanation,
   type LocalLookups,
   type Registration,
   type RegistryQuery,
@@ -29,9 +23,6 @@ interface LsResult {
   /** The containers of this engine that are known to have no record, if there are any. */
   readonly unregistered?: readonly Unregistered[];
 }
-
-type Rows = Explanation & Pick<EmptyRegistry, 'rows'>;
-type ExplainedListing = Rows & EmptyRegistry & Pick<RegistryListing, 'registrations'>;
 
 export default class ContainersLs extends RegistryCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'partial', 'denied'];
@@ -78,62 +69,22 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     if (operands) await this.output.writeChunks([operands]);
     else await this.output.printList(rows, result, view, flags.output);
     this.output.explainIfEmpty(rows, describeEmptyRegistry(listing, query, tags));
-    if (listing.agent === 'absent' && rows.length > 0 && unregistered.length > 0)
-      this.output.suggestNext(startAgentCommand(listing.filter));
+    if (needsAgent({ ...listing, rows })) this.output.suggestNext(startAgentCommand(listing.filter));
     return result;
   }
 
-  async #list(session: ZooKeeperSession, query: RegistryQuery, isAll: boolean): Promise<ExplainedListing> {
-    // Without the engine, the result of -q would be an empty list that looks like a success.
-    const view = this.output.isNameList ? viewEngine(await this.engine()) : this.engineView();
-    const listing = await readListing(session, query, view, this.output);
-    const { registrations } = listing;
-    const ofContainer = await this.#listContainer(session, listing, query, isAll);
-    if (ofContainer) return ofContainer;
-    if (registrations.length === 0) await warnIfChrootIsMissing(session, this.output);
-    const found = await this.#listRows(session, listing, query, isAll);
-    const mayBeMistyped = query.service !== undefined && found.rows.length === 0 && found.unregistered.length === 0;
-    // This reads every record, and only the text names the other services.
-    const otherServices = mayBeMistyped && !this.output.isJson ? await listServices(session, query.root) : [];
-    return { ...found, registrations, otherServices };
-  }
-
-  /** Returns undefined unless the name is that of a container that has rows, instead of a service. */
-  async #listContainer(
-    session: ZooKeeperSession,
-    ofService: RegistryListing,
-    { root, service }: RegistryQuery,
-    isAll: boolean,
-  ): Promise<ExplainedListing | undefined> {
-    const container =
-      service === undefined ? undefined : await findSelectedContainer(service, ofService, this.findOwnName);
-    if (!container) return undefined;
-    const listing = await readListing(session, { root }, Promise.resolve(ofService.view), this.output);
-    const registrations = selectRecordsOf(container, listing.registrations);
-    const needsCause = isAll && registrations.length === 0;
-    const found = needsCause
-      ? await this.#listRows(session, listing, { root }, true)
-      : { ...NO_EXPLANATION, rows: registrations };
-    const rows = selectRecordsOf(container, found.rows);
-    if (rows.length === 0) return undefined;
-    const unregistered = found.unregistered.filter((entry) => entry.container === container.name);
-    return { ...found, rows, registrations, unregistered, otherServices: [] };
-  }
-
-  /** Also warns about the containers that have neither a record nor a row. */
-  async #listRows(
-    session: ZooKeeperSession,
-    listing: RegistryListing,
-    query: RegistryQuery,
-    isAll: boolean,
-  ): Promise<Rows> {
-    const found = await listServiceRows(session, listing, { ...query, isAll }, this.#local);
-    if (isAll && found.search === 'none')
-      this.output.printWarningOnce('The containers without a record cannot be determined, so they are not listed');
-    const isSelective = isAll || query.service !== undefined;
-    const describe = isSelective ? describeUnregistered : summarizeUnregistered;
-    for (const warning of describe(found.unlisted)) this.output.printWarningOnce(warning);
-    return found;
+  async #list(session: ZooKeeperSession, query: RegistryQuery, isAll: boolean): ReturnType<typeof listContainers> {
+    return listContainers(query, {
+      session,
+      isAll,
+      namesOtherServices: !this.output.isJson,
+      // Without the engine, the result of -q would be an empty list that looks like a success.
+      view: this.output.isNameList ? viewEngine(await this.engine()) : this.engineView(),
+      local: this.#local,
+      read: (selected, view) => readListing(session, selected, view, this.output),
+      findOwnName: this.findOwnName,
+      warn: this.output.printWarningOnce,
+    });
   }
 
   readonly #local: LocalLookups = {
@@ -146,9 +97,4 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
       return target.kind === 'ensemble' ? target.cluster : this.targets.selection.cluster;
     },
   };
-}
-
-async function listServices(session: ZooKeeperSession, root: string): Promise<string[]> {
-  const { instances } = await readRegistry(session, { root });
-  return [...new Set(instances.map(({ service }) => service))];
 }

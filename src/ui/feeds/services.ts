@@ -1,32 +1,49 @@
 /** The feeds for service instances, their load balancers, and delivered configuration. */
+import { describeEmptyRegistry } from '../../cli/render/services/empty-registry.js';
+import { listContainers, needsAgent } from '../../cli/shared/container-listing.js';
 import { listBalancers } from '../../services/balancer/index.js';
-import { DEFAULT_ROOT, listRegistrations, viewEngine } from '../../services/registry/index.js';
+import { DEFAULT_ROOT, startAgentCommand, viewEngine } from '../../services/registry/index.js';
 import type { UiContext } from '../context.js';
 import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { readDeliveries, withCells } from './service-secrets.js';
-import { UnregisteredWarnings } from './unregistered.js';
+import { readDeliveries, readVisibleListing, withCells } from './service-secrets.js';
 
+async function readInstances(service: string | undefined, context: FeedContext) {
+  const { registry: root, managedCluster, isProtected, identify, renderSuggestions } = context;
+  const lookup = await context.openLookup();
+  const { session, queryEngine, warn } = lookup;
+  const query = { root, service };
+  const listing = await listContainers(query, {
+    session,
+    isAll: true,
+    namesOtherServices: true,
+    view: queryEngine(viewEngine),
+    local: {
+      search: (work) => queryEngine(async (engine) => work(engine, await identify(engine))),
+      findCluster: async () => managedCluster?.name,
+    },
+    read: (selected, view) => readVisibleListing(lookup, selected, view, context),
+    findOwnName: async (name) => name,
+    warn,
+  });
+  const empty = listing.rows.length === 0 ? describeEmptyRegistry(listing, query, []) : undefined;
+  const suggestsAgent = needsAgent(listing) || (empty?.next !== undefined && !isProtected);
+  return {
+    rows: await Promise.all(listing.rows.map((row) => withCells(row, session, context))),
+    explanation: empty?.explanation ?? null,
+    // The flags of `zkd ui` do not select the root for another command.
+    suggestions: suggestsAgent ? renderSuggestions([startAgentCommand(listing.filter, { root })]) : [],
+  };
+}
+
+/** The argument is the selected service, or empty for all services. */
 export const instancesFeed = {
-  command: (_: string, { registry }: UiContext) =>
-    cmd`zkd containers ls ${registry === DEFAULT_ROOT ? [] : ['--root', registry]}`,
-  follow(_: string, context: FeedContext) {
-    const root = context.registry;
-    const unregistered = new UnregisteredWarnings(context);
-    const read = async () => {
-      const lookup = await context.openLookup();
-      const { session, queryEngine, warn } = lookup;
-      const viewing = queryEngine(viewEngine);
-      const { registrations, denied, warnings } = await listRegistrations(session, { root }, viewing);
-      for (const warning of warnings) warn(warning);
-      for (const path of denied) warn(`No permission to read "${path}"`);
-      const view = await viewing;
-      // A container may have a record that cannot be read.
-      if (view && denied.length === 0) await unregistered.warn({ view, registrations }, lookup);
-      return Promise.all(registrations.map((registration) => withCells(registration, session, context)));
-    };
-    return pollOnTreeChange(root, read, context);
+  command(service: string, { registry }: UiContext) {
+    const rootFlag = registry === DEFAULT_ROOT ? [] : ['--root', registry];
+    return cmd`zkd containers ls ${service === '' ? [] : [service]} --all ${rootFlag}`;
   },
+  follow: (service: string, context: FeedContext) =>
+    pollOnTreeChange(context.registry, () => readInstances(service === '' ? undefined : service, context), context),
 };
 
 export const balancersFeed = {

@@ -38,6 +38,9 @@ export function noteOf({ problem, stale, usable, drained, container }: Registrat
   return container?.health === 'unhealthy' || container?.health === 'starting' ? container.health : 'out of service';
 }
 
+export const noteOfRow = (row: ContainerRow): string =>
+  row.id === null ? `not registered: ${row.cause}` : noteOf(row);
+
 function colouredNote(registration: Registration, style: Style): string {
   const note = noteOf(registration);
   if (note === '') return '';
@@ -45,7 +48,7 @@ function colouredNote(registration: Registration, style: Style): string {
 }
 
 const rowNote = (row: ContainerRow, style: Style): string =>
-  row.id === null ? style.warning(`not registered: ${row.cause}`) : colouredNote(row, style);
+  row.id === null ? style.warning(noteOfRow(row)) : colouredNote(row, style);
 
 export const registrationList = (style: Style, now: Date): ListView<ContainerRow> => ({
   name: ({ service, id, name }) => (id === null ? name : `${service}/${id}`),

@@ -5,7 +5,7 @@ import type { Unregistered } from '../../../services/registry/index.js';
 /** The number of unregistered containers that are named on stderr. */
 const MAX_NAMED = 10;
 
-export const describeMissingRecord = ({ container, cause }: Unregistered): string =>
+const describeMissingRecord = ({ container, cause }: Unregistered): string =>
   `${container} is not registered: ${cause}`;
 
 export function describeUnregistered(unregistered: readonly Unregistered[]): string[] {

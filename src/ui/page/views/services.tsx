@@ -3,7 +3,7 @@ import { shortenImage } from '../../../cli/render/common/image-column.js';
 import { linkTo, type Query } from '../address.js';
 import type { DataOf } from '../../protocol.js';
 import { useFeed } from '../live.js';
-import { Badge, Card, Empty, Filter, formatTime, SessionLink, Table, type Tone } from '../components.js';
+import { Badge, Card, Empty, Filter, formatTime, SessionLink, Suggestions, Table, type Tone } from '../components.js';
 import type { Column } from '../table.js';
 
 const SERVICE_COLUMN: Column<{ readonly service: string | null }> = {
@@ -18,7 +18,7 @@ const codeColumn = <Row,>(textOf: (row: Row) => string | null | undefined): Colu
 
 const containerLink = (container: string) => <a href={linkTo('sessions', { container })}>{container}</a>;
 
-type Instance = DataOf<'instances'>[number];
+type Instance = DataOf<'instances'>['rows'][number];
 type Balancer = DataOf<'balancers'>[number];
 type Delivery = DataOf<'deliveries'>[number];
 
@@ -44,45 +44,53 @@ const renderContainerCell = ({ container }: Instance) =>
     </>
   );
 
-const renderNoteCell = ({ note, stale, problem }: Instance) =>
-  note && <Badge tone={stale || problem ? 'bad' : 'warn'}>{note}</Badge>;
+function renderNoteCell({ id, note, stale, problem }: Instance) {
+  // The cause of a missing record is a sentence, which is too long for a badge.
+  if (id === null) return <p class="cause">{note}</p>;
+  return note && <Badge tone={stale || problem ? 'bad' : 'warn'}>{note}</Badge>;
+}
 
-function ContainersCard({ isSelected }: CardProps) {
+function ContainersCard({ service = '' }: { readonly service: string | undefined }) {
   return (
-    <Card title="Containers" feed={useFeed('instances')}>
-      {(rows) => (
-        <Table<Instance>
-          rows={rows.filter(isSelected)}
-          empty={
-            <Empty command="zkd containers agent">
-              No containers are registered. To register those of an engine, run an agent:
-            </Empty>
-          }
-          columns={{
-            Service: SERVICE_COLUMN,
-            ID: {
-              value: ({ id }) => id,
-              render: ({ id, path }) => (
-                <a class="mono" href={linkTo('znodes', { path })}>
-                  {id}
-                </a>
-              ),
-            },
-            Address: codeColumn(({ endpoint }) => endpoint),
-            Container: {
-              value: ({ container }) => container && `${container.name} ${container.image}`,
-              render: renderContainerCell,
-            },
-            State: ({ state }) => state,
-            Health: ({ container }) => container?.health,
-            Session: {
-              value: ({ session }) => session,
-              sortBy: ({ session }) => (session === null ? null : BigInt(session)),
-              render: ({ session }) => <SessionLink id={session} />,
-            },
-            Note: { value: ({ note }) => note, render: renderNoteCell },
-          }}
-        />
+    <Card title="Containers" feed={useFeed('instances', service)}>
+      {({ rows, explanation, suggestions }) => (
+        <>
+          <Table<Instance>
+            rows={rows}
+            empty={<Empty>{explanation}.</Empty>}
+            columns={{
+              Service: SERVICE_COLUMN,
+              ID: {
+                value: ({ id }) => id,
+                render: ({ id, path }) =>
+                  path !== null && (
+                    <a class="mono" href={linkTo('znodes', { path })}>
+                      {id}
+                    </a>
+                  ),
+              },
+              Address: codeColumn(({ endpoint }) => endpoint),
+              Container: {
+                value: ({ container }) => container && `${container.name} ${container.image}`,
+                render: renderContainerCell,
+              },
+              State: ({ state }) => state,
+              Health: ({ container }) => container?.health,
+              Session: {
+                value: ({ session }) => session,
+                sortBy: ({ session }) => (session === null ? null : BigInt(session)),
+                render: ({ session }) => <SessionLink id={session} />,
+              },
+              Note: { value: ({ note }) => note, render: renderNoteCell },
+            }}
+          />
+          {suggestions.length > 0 && (
+            <div class="notice warn">
+              <p>To register the containers of this engine, start an agent:</p>
+              <Suggestions texts={suggestions} />
+            </div>
+          )}
+        </>
       )}
     </Card>
   );
@@ -155,7 +163,7 @@ export function Services({ query: { service } }: { readonly query: Query }) {
   return (
     <>
       <Filter view="services" text={service} />
-      <ContainersCard isSelected={isSelected} />
+      <ContainersCard service={service} />
       <BalancersCard isSelected={isSelected} />
       <DeliveriesCard isSelected={isSelected} />
     </>
