@@ -33,6 +33,7 @@ export const doctorFeed = {
     const { inspectorOptions, managedCluster, monitor, probe, signal, connection, renderSuggestions } = context;
     const read = async () => {
       const { healthy: wasHealthy } = await monitor.status.read(signal);
+      const { revision } = monitor;
       const facts = await examine({
         ...inspectorOptions,
         own: managedCluster,
@@ -46,6 +47,7 @@ export const doctorFeed = {
       return {
         time: new Date(facts.nowMs).toISOString(),
         wasHealthy,
+        revision,
         conclusion,
         checks,
         lateServers: findLateServers(facts.servers, cluster.members),

@@ -1,7 +1,9 @@
 /** The feeds for locks, elections and sessions. */
-import { loadInspection } from '../../services/recipes/index.js';
+import { hasReason } from '../../errors.js';
+import { checkChroot } from '../../servers/connection/index.js';
+import { loadInspection, type Contender } from '../../services/recipes/index.js';
 import { systemClock } from '../../runtime/async/retry-until.js';
-import { reportSessions } from '../../servers/sessions/index.js';
+import { reportSessions, type LookupContext } from '../../servers/sessions/index.js';
 import { poll, type FeedContext } from './feed.js';
 import { countTree, followSearch, isSearchRunning, rootOf } from './large-tree.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -11,16 +13,44 @@ const MAX_SEARCHED_NODES = 5000;
 const MIN_SEARCH_INTERVAL_MS = 15_000;
 /** Limits the searches of the overview to 100 znodes per second on average. */
 const SEARCH_INTERVAL_PER_NODE_MS = 10;
+const DEADLOCK_CHECK_INTERVAL_MS = 1000;
+
+/** Returns an empty list if the root of a search is missing, because ZooKeeper removes the znode of a free lock. */
+async function emptyIfMissing<State>(searching: Promise<State[]>, lookup: LookupContext): Promise<State[]> {
+  try {
+    return await searching;
+  } catch (error) {
+    if (!hasReason(error, 'no-node')) throw error;
+    await checkChroot(lookup);
+    return [];
+  }
+}
 
 async function readLocks(root: string, { openLookup }: FeedContext, onVisit?: () => void) {
   const { reportLocks, findDeadlocks } = await loadInspection();
-  const found = await reportLocks(await openLookup(), root, onVisit);
+  const lookup = await openLookup();
+  const found = await emptyIfMissing(reportLocks(lookup, root, onVisit), lookup);
   return { locks: found, deadlocks: findDeadlocks(found) };
+}
+
+/** Waits until one of the contenders has left its lock, at most until `dueAtMs`. Returns whether one has left. */
+async function waitForDeparture(
+  contenders: readonly Contender[],
+  dueAtMs: number,
+  { openLookup, signal }: FeedContext,
+): Promise<boolean> {
+  while (contenders.length > 0 && performance.now() < dueAtMs) {
+    await systemClock.sleep(DEADLOCK_CHECK_INTERVAL_MS, signal);
+    const { session } = await openLookup();
+    for (const { node } of contenders) if (!(await session.exists(node))) return true;
+  }
+  return false;
 }
 
 /**
  * The deadlocks for the overview. It sets no watch, because a watch on the whole tree gets an event for each write. A
- * large tree is searched only if the argument is `requested`, and then only once.
+ * large tree is searched only if the argument is the number of a request, and then only once. After a search, the feed
+ * checks only the znodes of the deadlocked clients.
  */
 export const deadlocksFeed = {
   command: () => cmd`zkd lock graph /`,
@@ -30,17 +60,24 @@ export const deadlocksFeed = {
     for (;;) {
       const nodeCount = await countTree(context);
       const isLarge = nodeCount === null || nodeCount > MAX_SEARCHED_NODES;
-      if (isLarge && argument !== 'requested') {
+      if (isLarge && argument === '') {
         yield { nodeCount, search: null };
         return;
       }
-      const found = await readLocks('/', context);
-      const stuck = new Set(found.deadlocks.flat());
-      const involved = found.locks.filter(({ waiters }) => waiters.some((waiter) => stuck.has(waiter.session ?? '')));
+      const { locks, deadlocks } = await readLocks('/', context);
+      const stuck = new Set<string | null>(deadlocks.flat());
+      const isStuck = ({ session }: Contender): boolean => stuck.has(session);
+      const involved = locks.filter(({ waiters }) => waiters.some(isStuck));
       const time = new Date().toISOString();
-      yield { nodeCount, search: { time, lockCount: found.locks.length, locks: involved, deadlocks: found.deadlocks } };
+      const search = { time, isLive: !isLarge, lockCount: locks.length, locks: involved, deadlocks };
+      yield { nodeCount, search: { ...search, hasChanged: false } };
+      const pauseMs = isLarge ? Infinity : Math.max(MIN_SEARCH_INTERVAL_MS, SEARCH_INTERVAL_PER_NODE_MS * nodeCount);
+      const dueAtMs = performance.now() + pauseMs;
+      const contenders = involved.flatMap(({ holders, waiters }) => [...holders, ...waiters]).filter(isStuck);
+      if (await waitForDeparture(contenders, dueAtMs, context))
+        yield { nodeCount, search: { ...search, hasChanged: true } };
       if (isLarge) return;
-      await systemClock.sleep(Math.max(MIN_SEARCH_INTERVAL_MS, SEARCH_INTERVAL_PER_NODE_MS * nodeCount), signal);
+      await systemClock.sleep(Math.max(0, dueAtMs - performance.now()), signal);
     }
   },
 };
@@ -58,7 +95,8 @@ export const leadersFeed = {
   follow(argument: string, context: FeedContext) {
     const read = async (root: string, onVisit: () => void) => {
       const { reportElections } = await loadInspection();
-      return reportElections(await context.openLookup(), root, onVisit);
+      const lookup = await context.openLookup();
+      return emptyIfMissing(reportElections(lookup, root, onVisit), lookup);
     };
     return followSearch(argument, read, context);
   },

@@ -10,7 +10,8 @@ const MAX_BUSIEST = 5;
 export const statusFeed = {
   command: () => cmd`zkd cluster status`,
   async *follow(_: string, { monitor, signal, renderSuggestions }: FeedContext) {
-    for await (const latest of monitor.status.follow(signal)) yield withRenderedSuggestions(latest, renderSuggestions);
+    for await (const latest of monitor.status.follow(signal))
+      yield { ...withRenderedSuggestions(latest, renderSuggestions), revision: monitor.revision };
   },
 };
 

@@ -152,8 +152,9 @@ describe('locks', () => {
     expect(await page.locator('.arrow.stuck').count()).toBeGreaterThan(1);
     await expectHarmless(page);
 
-    const listLocks = () => textsOf(page, 'td:first-child > a');
-    await page.getByLabel('Filter rows').fill('JOB');
+    const card = page.locator('.card', { has: page.getByRole('heading', { name: 'Locks' }) });
+    const listLocks = () => card.locator('td:first-child > a').allInnerTexts();
+    await card.getByLabel('Filter rows').fill('JOB');
     await press(page, 'Lock');
     expect(await listLocks()).toEqual(['/locks/job-9', '/locks/job-10']);
     await press(page, 'Lock');
@@ -213,7 +214,7 @@ it('the views of locks and sessions search a large tree only on request, and fol
   await see(page, /not live[^]*\/huge\/jobs\/nightly/);
   await expectAccessible(page);
   await page.evaluate("location.hash = '#/locks?path=/huge/jobs'");
-  await see(page, 'No elections were found');
+  await see(page, /leader ls \/huge\/jobs[^]*\/huge\/jobs\/nightly/);
   await joinQueue(other, '/huge/jobs/weekly', 'billing');
   await see(page, '/huge/jobs/weekly');
 });
@@ -312,7 +313,7 @@ describe('the web UI', () => {
     await expectAccessible(page);
   });
 
-  it('warns about a dead replica like containers ls, also if no other is left', async () => {
+  it('lists a dead replica like containers ls --all, also if no other is left', async () => {
     const env = { ZKD_CLUSTER: cluster.name, ZKD_CONTAINERS_ROOT: '/dead' };
     const run = async (...args: string[]) => {
       const result = await zkd(['containers', ...args], { env });
@@ -327,20 +328,25 @@ describe('the web UI', () => {
     await run('register', `${service}-1`, '--service', service, '--port', '80', '--persistent');
     await docker('kill', `${service}-2`);
     const page = await openUi(['ui', '--registry', '/dead'], 'services', env);
-    const expectWarningOfLs = async (container: string): Promise<void> => {
-      const warning = new RegExp(`${container} is not registered: \\w+ \\w+`).exec((await run('ls')).stderr)?.[0];
-      await see(page, warning ?? 'containers ls has no warning');
+    const expectRowOfLs = async (container: string): Promise<void> => {
+      const { stdout } = await run('ls', '--all');
+      const [, note = 'containers ls has no row'] =
+        new RegExp(`${container} .*(not registered: \\w+ \\w+)`).exec(stdout) ?? [];
+      await expect
+        .poll(() => page.locator('tr', { hasText: container }).allInnerTexts(), { timeout: 60_000 })
+        .toEqual([expect.stringContaining(note)]);
     };
-    await expectWarningOfLs(`${service}-2`);
+    await expectRowOfLs(`${service}-2`);
     await docker('kill', `${service}-1`);
     await succeed(['znode', 'rm', '/dead', '--recursive', '--yes'], { env });
-    await expectWarningOfLs(`${service}-1`);
+    await expectRowOfLs(`${service}-1`);
   });
 
   it('shortens the id of an image', async () => {
     const container = { name: 'shop-1', image: `sha256:${'0123456789abcdef'.repeat(4)}`, state: 'running' };
+    const rows = [{ service: 'shop', id: '1', path: '/docker/shop/1', session: null, container }];
     const page = await openWithUpdates('services', [
-      { key: 'instances ', data: [{ service: 'shop', id: '1', path: '/docker/shop/1', session: null, container }] },
+      { key: 'instances ', data: { rows, suggestions: [] } },
       { key: 'sessions ', data: [{ id: '0x1', owner: { certainty: 'exact', container } }] },
     ]);
     await see(page, /shop-1\s+image 0123456789ab\s/);

@@ -5,10 +5,16 @@ import type { DataOf } from '../../protocol.js';
 import { linkTo } from '../address.js';
 import { Badge, Card, formatTime } from '../components.js';
 import { useFeed } from '../live.js';
-import { NotSearched } from './tree-search.js';
+import { NotLive, NotSearched } from './tree-search.js';
 import { DeadlockAlerts } from './wait-graph.js';
 
-function SearchResult({ time, lockCount, locks, deadlocks }: NonNullable<DataOf<'deadlocks'>['search']>) {
+function SearchResult({ time, lockCount, locks, deadlocks, hasChanged }: NonNullable<DataOf<'deadlocks'>['search']>) {
+  if (hasChanged)
+    return (
+      <p class="summary">
+        A client has left a deadlock that zkd found at {formatTime(time)}. The next search shows whether any remains.
+      </p>
+    );
   return (
     <>
       <DeadlockAlerts locks={locks} deadlocks={deadlocks} />
@@ -21,14 +27,18 @@ function SearchResult({ time, lockCount, locks, deadlocks }: NonNullable<DataOf<
 }
 
 export function DeadlocksCard() {
-  const [isRequested, setRequested] = useState(false);
+  const [requestCount, setRequestCount] = useState(0);
+  const request = (): void => setRequestCount(requestCount + 1);
   return (
-    <Card title="Deadlocks" feed={useFeed('deadlocks', isRequested ? 'requested' : '')}>
+    <Card title="Deadlocks" feed={useFeed('deadlocks', requestCount === 0 ? '' : String(requestCount))}>
       {({ search, nodeCount }) =>
         search ? (
-          <SearchResult {...search} />
+          <>
+            {!search.isLive && <NotLive time={search.time} onRequest={request} />}
+            <SearchResult {...search} />
+          </>
         ) : (
-          <NotSearched nodeCount={nodeCount} onRequest={() => setRequested(true)} />
+          <NotSearched nodeCount={nodeCount} onRequest={request} />
         )
       }
     </Card>

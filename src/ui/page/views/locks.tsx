@@ -1,6 +1,11 @@
 /** The view of locks and elections: their holders, their queues, and the wait graph. */
 import type { Contender, ElectionState, LockState } from '../../../services/recipes/index.js';
-import { hasUnknownCandidates, hasUnknownWaiters, shortenName } from '../../../services/recipes/inspect/contender.js';
+import {
+  contenderName,
+  hasUnknownCandidates,
+  hasUnknownWaiters,
+  shortenName,
+} from '../../../services/recipes/inspect/contender.js';
 import { describeOwner } from '../../../cli/render/sessions/owner.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { linkTo, type Query } from '../address.js';
@@ -17,7 +22,12 @@ import {
 } from '../components.js';
 import type { Column } from '../table.js';
 import { foundIn, SearchOutcome, useTreeSearch } from './tree-search.js';
-import { WaitGraph } from './wait-graph.js';
+import { WaitsCard } from './waits-card.js';
+
+function quoteName(contender: Pick<Contender, 'data' | 'owner'>): string {
+  const name = contenderName(contender);
+  return name === null ? '' : ` “${shortenName(name)}”`;
+}
 
 function Queue({ contenders, holds = false }: { readonly contenders: readonly Contender[]; readonly holds?: boolean }) {
   const [visible, moreButton] = useTruncatedList(contenders, 5);
@@ -29,8 +39,7 @@ function Queue({ contenders, holds = false }: { readonly contenders: readonly Co
           <p>
             {!holds && <span class="faint">{index + 1}. </span>}
             <OwnerLink owner={owner} />
-            {!owner.declared && data && ` “${shortenName(data)}”`}{' '}
-            {(mode === 'read' || mode === 'write') && <Badge>{mode}</Badge>}
+            {quoteName({ data, owner })} {(mode === 'read' || mode === 'write') && <Badge>{mode}</Badge>}
           </p>
           <small>
             <SessionLink id={session} /> ·{' '}
@@ -65,7 +74,7 @@ const PATH_COLUMN: Column<Parameters<typeof renderPathCell>[0]> = {
 
 const describeContenders = (contenders: readonly Contender[]): string =>
   contenders
-    .map(({ owner, data, session }) => [describeOwner(owner), owner.declared ? '' : data, session].join(' '))
+    .map(({ owner, data, session }) => [describeOwner(owner), contenderName({ data, owner }), session].join(' '))
     .join(' ');
 
 const Unknown = () => <span class="faint">unknown</span>;
@@ -90,7 +99,11 @@ const queueColumn = <Row,>(
 const LockTable = ({ locks }: { readonly locks: readonly LockState[] }) => (
   <Table<LockState>
     rows={locks}
-    empty={<Empty command="zkd lock run /locks/demo -- sleep 60">No locks were found. To acquire one, run:</Empty>}
+    empty={
+      <Empty command="zkd lock run /locks/demo -- sleep 60">
+        No client holds or waits for a lock here. To acquire one, run:
+      </Empty>
+    }
     keyOf={({ path, recipe }) => `${path} ${recipe}`}
     columns={{
       Lock: PATH_COLUMN,
@@ -116,19 +129,16 @@ const ElectionTable = ({ elections }: { readonly elections: readonly ElectionSta
 );
 
 export function Locks({ query: { path } }: { readonly query: Query }) {
-  const locks = useTreeSearch('locks', path ?? '/');
+  const tree = useTreeSearch('locks', '/');
+  const subtree = useTreeSearch('locks', path ?? '/');
+  const locks = (path ?? '/') === '/' ? tree : subtree;
   const leaders = useTreeSearch('leaders', path ?? '/');
-  const found = foundIn(locks.feed.data);
-  const graphCommand = locks.feed.command?.replace('lock ls', 'lock graph') ?? '';
-  const isNoLock = (election: ElectionState): boolean => !found?.locks.some((lock) => lock.path === election.path);
+  const lockPaths = new Set(foundIn(locks.feed.data)?.locks.map((lock) => lock.path));
+  const isListedAsLock = (election: ElectionState): boolean => lockPaths.has(election.path);
   return (
     <div class="stack queues">
       <Filter view="locks" text={path} />
-      {found?.locks.some(({ waiters }) => waiters.length > 0) && (
-        <Card title="Who waits for whom" feed={{ ...locks.feed, data: found, warnings: [], command: graphCommand }}>
-          {(data) => <WaitGraph {...data} />}
-        </Card>
-      )}
+      <WaitsCard selected={locks} tree={tree} />
       <Card title="Locks" feed={locks.feed}>
         {(search) => (
           <SearchOutcome search={search} onRequest={locks.request}>
@@ -139,7 +149,16 @@ export function Locks({ query: { path } }: { readonly query: Query }) {
       <Card title="Leaders" feed={leaders.feed}>
         {(search) => (
           <SearchOutcome search={search} onRequest={leaders.request}>
-            {(elections) => <ElectionTable elections={elections.filter(isNoLock)} />}
+            {(elections) => (
+              <>
+                {elections.some(isListedAsLock) && (
+                  <p class="summary">
+                    Some recipes use the same znodes for locks and for elections, so their paths are in both lists.
+                  </p>
+                )}
+                <ElectionTable elections={elections} />
+              </>
+            )}
           </SearchOutcome>
         )}
       </Card>

@@ -1,6 +1,7 @@
 /** The overview: the members, deadlocks, security, the load, the last election, and the doctor's findings. */
 import type { Member } from '../../../servers/health/status-document.js';
-import { useFeed, useConnection } from '../live.js';
+import type { DataOf, Problem } from '../../protocol.js';
+import { useFeed, useConnection, type FeedState } from '../live.js';
 import { Badge, Card, Empty, Suggestions, type Tone } from '../components.js';
 import { Busiest } from './busiest.js';
 import { Chart, colourOf } from './chart.js';
@@ -40,20 +41,34 @@ function MemberTile({ member, isLeader }: { readonly member: Member; readonly is
   );
 }
 
+const STATUS_CHANGED: Problem = {
+  code: 'slow',
+  message: 'The status has changed since these checks began. zkd is repeating them.',
+  suggestions: [],
+};
+
+/** Marks the doctor's report as stale if the status has changed since the checks began, because they can take long. */
+function markIfStale(doctor: FeedState<'doctor'>, status: DataOf<'status'> | undefined): FeedState<'doctor'> {
+  const isStale = status !== undefined && doctor.data !== undefined && doctor.data.revision !== status.revision;
+  return isStale ? { ...doctor, problem: doctor.problem ?? STATUS_CHANGED } : doctor;
+}
+
+const Checking = () => <Empty>Checking…</Empty>;
+
 export function Overview() {
   const status = useFeed('status');
   const samples = useFeed('samples');
   const load = useFeed('load');
   const election = useFeed('election');
-  const doctor = useFeed('doctor');
-  // The checks can take long, so the health may have changed since they began.
+  const doctor = markIfStale(useFeed('doctor'), status.data);
+  // A report that contradicts the current health is not shown at all.
   const isOutdated = status.data !== undefined && doctor.data?.wasHealthy !== status.data.healthy;
   const { greeting } = useConnection();
   const ids = status.data?.cluster.members.map(({ id }) => id) ?? [];
   return (
     <>
       <Card title="Conclusion" feed={{ ...doctor, warnings: [] }}>
-        {(report) => (isOutdated ? <p class="empty">Checking…</p> : <Conclusion {...report} />)}
+        {(report) => (isOutdated ? <Checking /> : <Conclusion {...report} />)}
       </Card>
       <Card title="Members" feed={{ ...status, warnings: status.data?.warnings ?? [] }}>
         {({ cluster, suggestions }) => (
@@ -100,7 +115,7 @@ export function Overview() {
       )}
       {doctor.data && (
         <Card title="Doctor" feed={doctor}>
-          {(report) => <Findings {...report} />}
+          {(report) => (isOutdated ? <Checking /> : <Findings {...report} />)}
         </Card>
       )}
     </>

@@ -7,11 +7,13 @@ import { useFeed, type FeedState } from '../live.js';
 
 type SearchFeedName = 'locks' | 'leaders';
 
+export interface TreeSearchState<Name extends SearchFeedName> {
+  readonly feed: FeedState<Name>;
+  readonly request: () => void;
+}
+
 /** Subscribes to a search below a path. Each call of `request` starts a new search. */
-export function useTreeSearch<Name extends SearchFeedName>(
-  name: Name,
-  path: string,
-): { readonly feed: FeedState<Name>; readonly request: () => void } {
+export function useTreeSearch<Name extends SearchFeedName>(name: Name, path: string): TreeSearchState<Name> {
   const [requests, setRequests] = useState({ path, count: 0 });
   const count = requests.path === path ? requests.count : 0;
   const feed = useFeed(name, count === 0 ? path : `${count} ${path}`);
@@ -33,6 +35,13 @@ export const NotSearched = ({ nodeCount, onRequest }: RequestProps & { readonly 
   </p>
 );
 
+export const NotLive = ({ time, onRequest }: RequestProps & { readonly time: string }) => (
+  <p class="summary">
+    <Badge tone="warn">not live</Badge> The tree is large, so this is the result from {formatTime(time)}.{' '}
+    <button onClick={onRequest}>Search again</button>
+  </p>
+);
+
 export const Searching = ({ nodes }: { readonly nodes: number }) => (
   <p class="summary">
     <Badge>searching</Badge> zkd has read {nodes.toLocaleString('en')} znodes so far.
@@ -49,12 +58,7 @@ export function SearchOutcome<Found>({ search, onRequest, children }: SearchOutc
   if (search.state === 'running') return <Searching nodes={search.nodes} />;
   return (
     <>
-      {search.endedAt !== null && (
-        <p class="summary">
-          <Badge tone="warn">not live</Badge> The tree is large, so this is the result from {formatTime(search.endedAt)}
-          . <button onClick={onRequest}>Search again</button>
-        </p>
-      )}
+      {search.endedAt !== null && <NotLive time={search.endedAt} onRequest={onRequest} />}
       {children(search.found)}
     </>
   );

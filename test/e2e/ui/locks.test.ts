@@ -1,0 +1,136 @@
+/** Tests the locks and leaders of the web UI, and that the overview shows no outdated result as a current one. */
+// @module-tag chromium
+import type { Page } from 'playwright-core';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { createNode, removeTree } from '../../../src/znodes/index.js';
+import { OPEN_ACL, openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { curator, kazoo, kazooLease } from '../../support/contender-names.js';
+import { useEnsembles, type Cluster } from '../../support/scenario.js';
+import { expectAccessible, launchBrowser, load, openTab, openUi, press, see, startUi } from '../../support/web-ui.js';
+
+const ensembles = useEnsembles();
+let cluster: Cluster;
+let session: ZooKeeperSession;
+
+const connect = (): Promise<ZooKeeperSession> => openSession({ servers: parseConnectString(cluster.connect).servers });
+const open = (view: string): Promise<Page> => openUi(['ui'], view, { ZKD_CLUSTER: cluster.name });
+const cardOf = (page: Page, name: string) =>
+  page.locator('.card', { has: page.getByRole('heading', { name, exact: true }) });
+
+async function connectForTest(): Promise<ZooKeeperSession> {
+  const client = await connect();
+  onTestFinished(() => client.close());
+  return client;
+}
+
+async function contend(client: ZooKeeperSession, path: string, name: string): Promise<void> {
+  await createNode(client, { path, data: Buffer.from(name), parents: true, mode: 'ephemeral' });
+}
+
+/** Lets two clients wait for each other at `/stuck/a` and `/stuck/b`, and returns one of them. */
+async function createDeadlock(): Promise<ZooKeeperSession> {
+  const [billing, shop] = await Promise.all([connectForTest(), connectForTest()]);
+  await contend(billing, `/stuck/a/${curator.mutex(0)}`, 'billing');
+  await contend(shop, `/stuck/b/${curator.mutex(0)}`, 'shop');
+  await contend(shop, `/stuck/a/${curator.mutex(1)}`, 'shop');
+  await contend(billing, `/stuck/b/${curator.mutex(1)}`, 'billing');
+  return shop;
+}
+
+beforeAll(async () => {
+  [{ cluster }] = await Promise.all([ensembles.share(), launchBrowser()]);
+  session = await connect();
+  ensembles.defer(() => session.close());
+});
+
+describe('the view of one lock', () => {
+  it('shows its deadlock with a lock at another path', async () => {
+    const shop = await createDeadlock();
+    const page = await open('locks');
+    await page.locator('.graph').getByRole('link', { name: '/stuck/a' }).click();
+    await see(page, /Showing only \/stuck\/a[^]*Deadlock: .* at \/stuck\/a and \/stuck\/b[^]*lock ls \/stuck\/a/);
+    await expectAccessible(page);
+    await shop.close();
+    await see(page, /^(?![^]*Deadlock)/);
+  });
+
+  it('opens from the printed URL with the view at its end, also in a tab that is already open', async () => {
+    const client = await connectForTest();
+    await contend(client, `/app/job/${curator.mutex(0)}`, 'first');
+    const [url, page] = await Promise.all([startUi(['ui'], { ZKD_CLUSTER: cluster.name }), openTab()]);
+    await load(page, `${url.href}#/locks?path=/app/job`);
+    await see(page, /Showing only \/app\/job[^]*“first”/);
+    expect(page.url()).toBe(`${url.origin}/#/locks?path=/app/job`);
+    await page.goto(`${url.href}#/locks?path=/app`);
+    await see(page, /Showing only \/app ·[^]*“first”/);
+    expect(page.url()).toBe(`${url.origin}/#/locks?path=/app`);
+  });
+
+  it('shows it as free when its znode is gone, and then shows its next holder', async () => {
+    const client = await connectForTest();
+    await contend(client, `/free/${curator.mutex(0)}`, 'first');
+    const page = await open('locks?path=/free');
+    await see(page, '“first”');
+    await session.transact([
+      { kind: 'delete', path: `/free/${curator.mutex(0)}` },
+      { kind: 'delete', path: '/free' },
+    ]);
+    await see(page, /No client holds or waits for a lock[^]*No elections were found/);
+    expect(await page.getByRole('alert').count()).toBe(0);
+    await contend(client, `/free/${curator.mutex(0)}`, 'second');
+    await see(page, '“second”');
+  });
+});
+
+it("the view of locks lists kazoo's elections, and names the waiters of its semaphores", async () => {
+  const client = await connectForTest();
+  await contend(client, `/kazoo/election/${kazoo.lock(0)}`, 'candidate-1');
+  await contend(client, `/kazoo/pool/${kazooLease('a')}`, 'sem-1');
+  await contend(client, `/kazoo/pool-__lock__/${kazoo.lock(0)}`, "b'sem-2'");
+  await contend(client, `/kazoo/pool-__lock__/${kazoo.lock(1)}`, "b''");
+  const page = await open('locks?path=/kazoo');
+  await cardOf(page, 'Leaders').getByText('kazoo-election').waitFor();
+  await see(page, '“sem-2”');
+  expect(await page.innerText('main')).not.toContain("b'");
+});
+
+describe('the overview', () => {
+  it('marks the search of a large tree as not live, and withdraws a deadlock that has ended', async () => {
+    await session.create('/large', Buffer.alloc(0));
+    onTestFinished(async () => {
+      await removeTree(session, '/large');
+    });
+    const paths = Array.from({ length: 5000 }, (_, number) => `/large/${number}`);
+    await session.transact(paths.map((path) => ({ kind: 'create', path, data: Buffer.alloc(0), acl: OPEN_ACL })));
+    const shop = await createDeadlock();
+    const page = await open('overview');
+    await press(page, 'Search now');
+    await see(page, /not live[^]*Deadlock: /);
+    await shop.close();
+    await see(page, 'A client has left a deadlock');
+    expect(await cardOf(page, 'Deadlocks').getByRole('alert').count()).toBe(0);
+    await press(page, 'Search again');
+    await see(page, /not live[^]*none found/);
+  });
+
+  // The real doctor may finish its next report before the browser has drawn the state in between.
+  it.each([
+    ['hides the findings of the doctor after a recovery', true, /Doctor\s+stale data, updating…\s+Checking…/],
+    ['marks the findings of the doctor as stale after another change', false, /Doctor\s+stale data[^]*No quorum/],
+  ])('%s', async (_, healthy, expected) => {
+    const conclusion = { state: 'down', summary: 'Down', causes: [], evidence: [], nextSteps: [] };
+    const checks = [{ id: 'quorum', status: 'fail', message: 'No quorum', cures: [] }];
+    const report = { time: new Date().toISOString(), wasHealthy: false, revision: 1, conclusion, checks };
+    const messages = [
+      { tab: 'tab', name: 'zk', target: '' },
+      { key: 'doctor ', data: { ...report, lateServers: [] } },
+      { key: 'status ', data: { healthy, revision: 2, cluster: { members: [] }, suggestions: [] } },
+    ];
+    const [url, page] = await Promise.all([startUi(['ui'], { ZKD_CLUSTER: cluster.name }), openTab()]);
+    const body = messages.map((message) => `${JSON.stringify(message)}\n`).join('');
+    await page.route('**/api/tab', (route) => route.fulfill({ body }));
+    await page.route('**/api/subscribe', (route) => route.fulfill({ json: {} }));
+    await load(page, url.href);
+    await see(page, expected);
+  });
+});
