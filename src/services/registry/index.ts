@@ -30,7 +30,6 @@ export {
   explainUnregistered,
   NO_EXPLANATION,
   type Explanation,
-  type Listing,
   type Unregistered,
   type UnregisteredQuery,
 } from './agent/unregistered.js';
