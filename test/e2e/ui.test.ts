@@ -118,7 +118,7 @@ it('shows markup as text, hides secrets, follows changes, and leaves no watch', 
 
 it('marks a deadlock when it occurs, and links to its sessions', async () => {
   const [page, other] = await Promise.all([open(READING, 'locks'), connect()]);
-  await see(page, 'No locks were found');
+  await see(page, 'No client holds or waits for a lock');
   for (const [who, lock] of [
     [session, 'a'],
     [other, 'b'],
@@ -136,7 +136,7 @@ it('marks a deadlock when it occurs, and links to its sessions', async () => {
   await see(page, /holds\s+\/locks\/b/);
   await dropNext(page, 'subscribe');
   await page.getByRole('link', { name: 'Services' }).click();
-  await see(page, `zkd containers agent --cluster ${cluster.name}`);
+  await see(page, new RegExp(`zkd containers agent .*--cluster ${cluster.name}`));
 });
 
 it('shows a killed leader and the election, marks stale data without a quorum, and recovers', async () => {

@@ -79,6 +79,12 @@ export const see = (page: Page, text: string | RegExp): Promise<void> =>
 export const press = (page: Page, name: string): Promise<void> =>
   page.getByRole('button', { name, exact: true }).click();
 
+/** Acts as if the user had left the tab, or returned to it. */
+export async function setHidden(page: Page, value: boolean): Promise<void> {
+  await page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true });
+    document.dispatchEvent(new Event('visibilitychange'))`);
+}
+
 /** Makes the next request for this action fail, as if the network had dropped it. */
 export async function dropNext(page: Page, action: string): Promise<void> {
   await page.route(`**/api/${action}`, (route) => route.abort(), { times: 1 });

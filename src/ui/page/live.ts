@@ -10,6 +10,7 @@ const CONNECTION_KEY = 'link';
 const MAX_ATTEMPTS = 5;
 /** The server sends a line every five seconds, even if no feed has news. */
 const RESPONSE_TIMEOUT_MS = 15_000;
+const READING_AGAIN: Problem = { code: 'slow', message: 'zkd is reading the data again.', suggestions: [] };
 
 const updates = new Map<string, Update>();
 const listeners = new Map<() => void, readonly string[]>();
@@ -89,6 +90,8 @@ function receive(message: Greeting | Update): void {
     return;
   }
   connection.greeting = message;
+  // The data may have changed while the tab was hidden or disconnected.
+  for (const key of updates.keys()) receive({ key, problem: READING_AGAIN });
   subscribe();
   notifyListeners(CONNECTION_KEY);
 }
@@ -159,6 +162,10 @@ export function useFeeds<Name extends FeedName>(name: Name, feedArguments: reado
 
 export const useFeed = <Name extends FeedName>(name: Name, argument = ''): FeedState<Name> =>
   useFeeds(name, [argument]).get(argument);
+
+/** Returns the data of a feed unless it is stale, for a place that cannot mark it as such. */
+export const currentDataOf = <Data>({ data, problem }: Omit<Update<Data>, 'key'>): Data | undefined =>
+  problem ? undefined : data;
 
 export function useConnection(): Readonly<typeof connection> {
   useKeys([CONNECTION_KEY]);

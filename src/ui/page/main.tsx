@@ -2,7 +2,7 @@
 import { render } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { linkTo, useAddress } from './address.js';
-import { stayConnected, useFeed, useConnection } from './live.js';
+import { currentDataOf, stayConnected, useFeed, useConnection } from './live.js';
 import { Alert, Badge, Empty } from './components.js';
 import { ErrorBoundary } from './error-boundary.js';
 import { isStorageBlocked, readStored, writeStored } from './storage.js';
@@ -65,7 +65,7 @@ function Page() {
   const { greeting, problem } = useConnection();
   const status = useFeed('status');
   const { id, title, View } = VIEWS.find((entry) => entry.id === view) ?? VIEWS[0];
-  const currentStatus = problem || status.problem ? undefined : status.data;
+  const currentStatus = problem ? undefined : currentDataOf(status);
   const isEnsembleDown =
     id !== 'overview' &&
     currentStatus?.healthy === false &&

@@ -8,7 +8,17 @@ import { createNode } from '../../../src/znodes/index.js';
 import { openSession, parseAcl, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { useEnsembles } from '../../support/scenario.js';
-import { expectAccessible, load, openTab, openUi, press, see, showView, startUi } from '../../support/web-ui.js';
+import {
+  expectAccessible,
+  load,
+  openTab,
+  openUi,
+  press,
+  see,
+  setHidden,
+  showView,
+  startUi,
+} from '../../support/web-ui.js';
 import { startZkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -176,11 +186,8 @@ itInSoak('keeps a text while the tab is hidden, zkd restarts, and the znode beco
   await showView(page, 'znodes?path=/editor/lasting');
   await press(page, 'Edit');
   await field(page).fill('typed');
-  const setHidden = (value: boolean) =>
-    page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true });
-      document.dispatchEvent(new Event('visibilitychange'))`);
-  await setHidden(true);
-  await Promise.all([page.waitForResponse('**/api/tab'), setHidden(false)]);
+  await setHidden(page, true);
+  await Promise.all([page.waitForResponse('**/api/tab'), setHidden(page, false)]);
   first.kill('SIGINT');
   await first;
   await see(page, 'zkd is not responding');

@@ -6,7 +6,17 @@ import { createNode, removeTree } from '../../../src/znodes/index.js';
 import { OPEN_ACL, openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { curator, kazoo, kazooLease } from '../../support/contender-names.js';
 import { useEnsembles, type Cluster } from '../../support/scenario.js';
-import { expectAccessible, launchBrowser, load, openTab, openUi, press, see, startUi } from '../../support/web-ui.js';
+import {
+  expectAccessible,
+  launchBrowser,
+  load,
+  openTab,
+  openUi,
+  press,
+  see,
+  setHidden,
+  startUi,
+} from '../../support/web-ui.js';
 
 const ensembles = useEnsembles();
 let cluster: Cluster;
@@ -94,6 +104,20 @@ it("the view of locks lists kazoo's elections, and names the waiters of its sema
   expect(await page.innerText('main')).not.toContain("b'");
 });
 
+it('a tab that was hidden marks its data as stale until it has been read again', async () => {
+  const client = await connectForTest();
+  await contend(client, `/hidden/${curator.mutex(0)}`, 'first');
+  const page = await open('sessions');
+  await see(page, /holds\s+\/hidden/);
+  const subscription = Promise.withResolvers();
+  await page.route('**/api/subscribe', (route) => subscription.promise.then(() => route.continue()));
+  await setHidden(page, true);
+  await setHidden(page, false);
+  await see(page, /stale data, updating…[^]*znode\s+\/hidden/);
+  subscription.resolve(undefined);
+  await see(page, /^(?![^]*stale data)[^]*holds\s+\/hidden/);
+});
+
 describe('the overview', () => {
   it('marks the search of a large tree as not live, and withdraws a deadlock that has ended', async () => {
     await session.create('/large', Buffer.alloc(0));
@@ -123,8 +147,8 @@ describe('the overview', () => {
     const report = { time: new Date().toISOString(), wasHealthy: false, revision: 1, conclusion, checks };
     const messages = [
       { tab: 'tab', name: 'zk', target: '' },
-      { key: 'doctor ', data: { ...report, lateServers: [] } },
-      { key: 'status ', data: { healthy, revision: 2, cluster: { members: [] }, suggestions: [] } },
+      { key: 'doctor ', problem: null, data: { ...report, lateServers: [] } },
+      { key: 'status ', problem: null, data: { healthy, revision: 2, cluster: { members: [] }, suggestions: [] } },
     ];
     const [url, page] = await Promise.all([startUi(['ui'], { ZKD_CLUSTER: cluster.name }), openTab()]);
     const body = messages.map((message) => `${JSON.stringify(message)}\n`).join('');

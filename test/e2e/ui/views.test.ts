@@ -123,7 +123,7 @@ it('the tables of sessions and locks fit into a narrow window, and keep short pa
     .map((cell) => cell.innerText)`;
   for (const view of ['sessions', 'locks']) {
     await showView(page, view);
-    const link = page.getByRole('cell').getByRole('link', { name: '/narrow/nightly', exact: true });
+    const link = page.getByRole('cell').getByRole('link', { name: '/narrow/nightly', exact: true }).first();
     for (const width of [500, 600, 800]) {
       await page.setViewportSize({ width, height: 700 });
       await expect.poll(async () => (await link.boundingBox())?.height).toBeLessThan(25);

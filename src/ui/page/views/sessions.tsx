@@ -6,7 +6,7 @@ import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { urlDecodePath } from '../../../runtime/text/url-decode.js';
 import type { DataOf } from '../../protocol.js';
 import { linkTo, type Query } from '../address.js';
-import { useFeed } from '../live.js';
+import { currentDataOf, useFeed } from '../live.js';
 import {
   Badge,
   Card,
@@ -92,8 +92,8 @@ const renderOwnerCell = ({ owner, containerGone }: Session) => (
 );
 
 export function Sessions({ query: { id, container } }: { readonly query: Query }) {
-  const locks = useFeed('locks', '/').data;
-  const leaders = useFeed('leaders', '/').data;
+  const locks = currentDataOf(useFeed('locks', '/'));
+  const leaders = currentDataOf(useFeed('leaders', '/'));
   const roles = rolesIn(foundIn(locks)?.locks ?? [], foundIn(leaders) ?? []);
   const isSelected = (session: Session): boolean => {
     const matchesId = id === undefined || id === session.id;

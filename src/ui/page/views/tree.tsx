@@ -65,6 +65,7 @@ function annotationOf(
   summary: RowSummary | undefined,
   problem: FeedState<'children'>['problem'],
 ): string | undefined {
+  if (problem?.code === 'slow') return 'updating…';
   if (problem) return problem.code === 'denied' ? 'no permission' : 'cannot be read';
   if (count > 0) return count.toLocaleString('en');
   return summary?.kind === 'persistent' ? undefined : summary?.kind;
