@@ -63,29 +63,25 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
 
   /** Returns the name of the ensemble's own container if this is its default name, or else the name itself. */
   protected readonly findOwnName = async (name: string): Promise<string> => {
-    const cluster = await this.#findClusterFor(name);
+    if (!mayBeDefaultName(name)) return name;
+    const target = await this.targets.first();
+    const cluster =
+      target.kind === 'ensemble' ? target.cluster : await confirmNamedCluster(target, this.targets.context);
     return cluster === undefined ? name : findOwnName(name, cluster, await this.engine());
   };
 
   /** Works like {@link findOwnName}, but rejects with `not-found` if only another ensemble has this default name. */
   protected readonly requireOwnName = async (name: string): Promise<string> => {
-    const cluster = await this.#findClusterFor(name);
-    if (cluster === undefined) return name;
+    if (!mayBeDefaultName(name)) return name;
     const engine = await this.engine();
-    const ownName = await findOwnName(name, cluster, engine);
+    const identity = await this.identity.read(engine);
+    const ownName = await findOwnName(name, identity.cluster, engine);
     const container = await engine.findContainer(ownName);
     if (!container || !hasDefaultName(container)) return ownName;
-    const owner = describeOtherOwner(container, { cluster });
+    const owner = describeOtherOwner(container, identity);
     if (owner !== undefined) throw otherOwnerError(container, owner);
     return ownName;
   };
-
-  /** Returns the selected managed ensemble, if the name can be a default name. */
-  async #findClusterFor(name: string): Promise<string | undefined> {
-    if (!mayBeDefaultName(name)) return undefined;
-    const target = await this.targets.first();
-    return target.kind === 'ensemble' ? target.cluster : confirmNamedCluster(target, this.targets.context);
-  }
 
   /** Reads the containers of the engine. If the engine is unavailable, warns once and returns undefined. */
   protected engineView(): Promise<EngineView | undefined> {

@@ -48,6 +48,19 @@ describe('replicas', () => {
     expect(await world.engine.readFile('web-1', '/tmp/shop.env')).toBeDefined();
   });
 
+  it('are told apart by config sync if only an address selects the ensemble', async () => {
+    await world.a.succeed(RUN);
+    await world.b.succeed(RUN.replace('2', '1'));
+    await world.b.succeed('config:set shop/mode live');
+    const { stdout } = await world.b.succeed('cluster:inspect --format {{.connect}}');
+    const sync = (name: string) =>
+      world.b.run(`config:sync shop --target ${name}:/tmp/shop.env`, world.engine, { ZKD_CONNECT: stdout.trim() });
+    expect(await sync('web-2')).toMatchObject({ exitCode: 3 });
+    expect(await sync('web-1')).toMatchObject({ exitCode: 0 });
+    expect(await world.engine.readFile('b-web-1', '/tmp/shop.env')).toBeDefined();
+    expect(await world.engine.readFile('web-1', '/tmp/shop.env')).toBeUndefined();
+  });
+
   it('get other names if another job takes the default ones after the plan was made', async () => {
     await world.b.succeed(
       RUN,
