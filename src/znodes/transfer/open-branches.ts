@@ -3,7 +3,7 @@
  * has been written, the branch is finished: its sequence counter is raised, and then it gets its final ACL. A finished
  * branch is no longer kept in memory.
  */
-import { parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { parentPath, type AclEntry, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, type Failures } from '../tree/failures.js';
 import { isWithin } from '../tree/tree-path.js';
 import type { Counters, WrittenParent } from './counters.js';
@@ -36,6 +36,8 @@ export class Branch {
   /** The number of events to wait for: the znode's own write, the last record of its subtree, and each open child. */
   pendingCount = 2;
   unlocked: Promise<boolean> | undefined;
+  /** A dry run reads it once to find out whether the znode can have children. */
+  stat: Promise<Stat | 'denied' | null> | undefined;
 
   constructor(
     readonly path: string,

@@ -3,7 +3,7 @@
  */
 import { hasReason } from '../../errors.js';
 import { isWorldReadable, KEEPER_ROOT, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { checkNearestAncestor } from '../tree/ephemeral-ancestor.js';
+import { checkAncestor } from '../tree/ephemeral-ancestor.js';
 import { concernsNodeOnly, type Failures } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 import { StalePlanError } from '../tree/revision.js';
@@ -88,8 +88,7 @@ export class RecordWriter {
         planned: plan?.checksRevisions ? planned : undefined,
         signal,
       });
-      if (dryRun && writeAction === 'created' && branch.parent && branch.parent.outcome !== 'created')
-        await checkNearestAncestor(session, path);
+      if (dryRun && writeAction === 'created') await this.#checkParent(branch);
       // A node that an interrupted run left with temporary ACL entries counts as changed, because they are removed.
       const action = writeAction === 'unchanged' && branch.isResumed ? 'changed' : writeAction;
       this.didLastNodeExist = action !== 'created';
@@ -103,6 +102,14 @@ export class RecordWriter {
       const isMissing = data && acl && kind && (await readStat(session, path)) === null;
       return { outcome: isMissing ? 'failed' : 'omitted', exists: false };
     }
+  }
+
+  /** Rejects with `conflict` if a znode would be created below an ephemeral one. Siblings share one request. */
+  async #checkParent({ path, parent }: Branch): Promise<void> {
+    if (!parent || parent.outcome === 'created') return;
+    const { session } = this.#context;
+    parent.stat ??= readStat(session, parent.path);
+    checkAncestor(path, parent.path, await parent.stat);
   }
 
   /**

@@ -60,6 +60,17 @@ describe('a dry run', () => {
     expect([exitCode, stderr]).toEqual([9, expect.stringContaining('2 znodes could not be written')]);
   });
 
+  it('of znode cp reads an existing parent no more often for more new children', async () => {
+    const countReads = async (from: number, to: number) => {
+      for (let number = from; number < to; number += 1) world.znodes.put(`/other/new-${number}`, { data: '' });
+      zxid = world.znodes.tree.zxid;
+      const earlier = world.znodes.requests.length;
+      expect(await world.run('cp', ['/other', '/app'], { env })).toMatchObject({ exitCode: 0 });
+      return world.znodes.requests.slice(earlier).filter(({ path }) => path === '/app').length;
+    };
+    expect(await countReads(0, 2)).toBe(await countReads(2, 20));
+  });
+
   it('of znode rm counts the ephemeral znodes in its document', async () => {
     expect((await world.json('rm', ['/app', '-r'], { env })).document).toMatchObject({ removed: 3, ephemerals: 1 });
   });
