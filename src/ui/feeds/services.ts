@@ -2,26 +2,30 @@
 import { describeEmptyRegistry } from '../../cli/render/services/empty-registry.js';
 import { listContainers, needsAgent } from '../../cli/shared/container-listing.js';
 import { listBalancers } from '../../services/balancer/index.js';
-import { DEFAULT_ROOT, startAgentCommand, viewEngine } from '../../services/registry/index.js';
+import { DEFAULT_ROOT, startAgentCommand, viewEngine, type LocalLookups } from '../../services/registry/index.js';
 import type { UiContext } from '../context.js';
 import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { readDeliveries, readVisibleListing, withCells } from './service-secrets.js';
+import { StoppedContainers } from './stopped-containers.js';
 
-async function readInstances(service: string | undefined, context: FeedContext) {
+async function readInstances(service: string | undefined, stopped: StoppedContainers, context: FeedContext) {
   const { registry: root, managedCluster, isProtected, identify, renderSuggestions } = context;
   const lookup = await context.openLookup();
   const { session, queryEngine, warn } = lookup;
   const query = { root, service };
+  const viewing = queryEngine(viewEngine);
+  const search: LocalLookups['search'] = (work) =>
+    queryEngine(async (engine) => {
+      const containers = (await viewing)?.containers ?? [];
+      return work(stopped.remember(engine, containers), await identify(engine));
+    });
   const listing = await listContainers(query, {
     session,
     isAll: true,
     namesOtherServices: true,
-    view: queryEngine(viewEngine),
-    local: {
-      search: (work) => queryEngine(async (engine) => work(engine, await identify(engine))),
-      findCluster: async () => managedCluster?.name,
-    },
+    view: viewing,
+    local: { search, findCluster: async () => managedCluster?.name },
     read: (selected, view) => readVisibleListing(lookup, selected, view, context),
     findOwnName: async (name) => name,
     warn,
@@ -42,8 +46,11 @@ export const instancesFeed = {
     const rootFlag = registry === DEFAULT_ROOT ? [] : ['--root', registry];
     return cmd`zkd containers ls ${service === '' ? [] : [service]} --all ${rootFlag}`;
   },
-  follow: (service: string, context: FeedContext) =>
-    pollOnTreeChange(context.registry, () => readInstances(service === '' ? undefined : service, context), context),
+  follow(service: string, context: FeedContext) {
+    const stopped = new StoppedContainers();
+    const read = () => readInstances(service === '' ? undefined : service, stopped, context);
+    return pollOnTreeChange(context.registry, read, context);
+  },
 };
 
 export const balancersFeed = {

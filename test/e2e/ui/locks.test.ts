@@ -15,6 +15,7 @@ import {
   press,
   see,
   setHidden,
+  showView,
   startUi,
 } from '../../support/web-ui.js';
 
@@ -62,6 +63,21 @@ describe('the view of one lock', () => {
     await expectAccessible(page);
     await shop.close();
     await see(page, /^(?![^]*Deadlock)/);
+  });
+
+  it('does not search the whole tree unless it has a waiter', async () => {
+    const client = await connectForTest();
+    await contend(client, `/alone/${curator.mutex(0)}`, 'first');
+    const page = await open('services');
+    await see(page, 'Delivered configuration');
+    const keys: string[] = [];
+    page.on('request', (request) => {
+      if (request.url().endsWith('/subscribe')) keys.push(...(request.postDataJSON() as { keys: string[] }).keys);
+    });
+    await showView(page, 'locks?path=/alone');
+    await see(page, '“first”');
+    expect(keys).toContain('locks /alone');
+    expect(keys).not.toContain('locks /');
   });
 
   it('opens from the printed URL with the view at its end, also in a tab that is already open', async () => {

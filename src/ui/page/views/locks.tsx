@@ -129,16 +129,14 @@ const ElectionTable = ({ elections }: { readonly elections: readonly ElectionSta
 );
 
 export function Locks({ query: { path } }: { readonly query: Query }) {
-  const tree = useTreeSearch('locks', '/');
-  const subtree = useTreeSearch('locks', path ?? '/');
-  const locks = (path ?? '/') === '/' ? tree : subtree;
+  const locks = useTreeSearch('locks', path ?? '/');
   const leaders = useTreeSearch('leaders', path ?? '/');
   const lockPaths = new Set(foundIn(locks.feed.data)?.locks.map((lock) => lock.path));
   const isListedAsLock = (election: ElectionState): boolean => lockPaths.has(election.path);
   return (
     <div class="stack queues">
       <Filter view="locks" text={path} />
-      <WaitsCard selected={locks} tree={tree} />
+      <WaitsCard selected={locks} path={path ?? '/'} />
       <Card title="Locks" feed={locks.feed}>
         {(search) => (
           <SearchOutcome search={search} onRequest={locks.request}>

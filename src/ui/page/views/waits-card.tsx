@@ -1,7 +1,7 @@
 /** The card with the wait graph. The graph of a subtree includes its deadlocks with locks elsewhere. */
 import type { LockState } from '../../../services/recipes/index.js';
 import { Card } from '../components.js';
-import { foundIn, SearchOutcome, type TreeSearchState } from './tree-search.js';
+import { foundIn, SearchOutcome, useTreeSearch, type TreeSearchState } from './tree-search.js';
 import { WaitGraph, type Locks } from './wait-graph.js';
 
 /** Adds the deadlocks of the whole tree that lead out of the subtree. Returns undefined if there are none. */
@@ -26,12 +26,21 @@ function addOuterDeadlocks(subtree: Locks, tree: Locks): Locks | undefined {
 interface WaitsProps {
   /** The search of the selected path. Without a path, it is the same as `tree`. */
   readonly selected: TreeSearchState<'locks'>;
+  readonly found: Locks;
   readonly tree: TreeSearchState<'locks'>;
 }
 
-export function WaitsCard({ selected, tree }: WaitsProps) {
+export function WaitsCard({ selected, path }: Pick<WaitsProps, 'selected'> & { readonly path: string }) {
   const found = foundIn(selected.feed.data);
   if (!found?.locks.some(({ waiters }) => waiters.length > 0)) return null;
+  if (path === '/') return <Waits selected={selected} found={found} tree={selected} />;
+  return <SubtreeWaits selected={selected} found={found} />;
+}
+
+/** Searches the whole tree, which is only worth its cost while the subtree has a waiter. */
+const SubtreeWaits = (props: Omit<WaitsProps, 'tree'>) => <Waits {...props} tree={useTreeSearch('locks', '/')} />;
+
+function Waits({ selected, found, tree }: WaitsProps) {
   const foundInTree = foundIn(tree.feed.data);
   const extended = foundInTree && addOuterDeadlocks(found, foundInTree);
   const { feed } = extended ? tree : selected;
