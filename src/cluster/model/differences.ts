@@ -3,7 +3,7 @@
  * defaults apply only when an ensemble is created. Pure.
  */
 import { firstPort } from './members.js';
-import { listReferences } from './private-values.js';
+import { concealOldSecrets, listReferences } from './private-values.js';
 import type { EnsembleRecord } from './record.js';
 import {
   formatSetting,
@@ -35,7 +35,7 @@ export function findDifferences(explicit: ExplicitSettings, record: EnsembleReco
 function formatCurrentValue(key: keyof Settings, record: EnsembleRecord): string {
   if (key === 'clientPort') return String(firstPort(record));
   if (key === 'image') return record.image.used;
-  return formatSetting(key, record.settings[key]);
+  return formatSetting(key, concealOldSecrets(record.settings)[key]);
 }
 
 /** Compares zoo.cfg settings key by key. Keys that the user did not specify keep their values. */
@@ -43,10 +43,14 @@ function findZooCfgDifferences(explicit: Settings['set'], current: Settings['set
   return Object.entries(explicit).flatMap(([key, desired]): SettingDifference[] => {
     const is = Object.hasOwn(current, key) ? current[key] : undefined;
     // An empty value removes the key.
-    return (is ?? '') === desired
-      ? []
-      : [{ setting: `${SETTINGS.set.flag} ${key}`, is: is ?? 'none', wanted: desired }];
+    if ((is ?? '') === desired) return [];
+    return [{ setting: `${SETTINGS.set.flag} ${key}`, is: formatOldValue(key, is), wanted: desired }];
   });
+}
+
+function formatOldValue(key: string, value: string | undefined): string {
+  if (value === undefined) return 'none';
+  return concealOldSecrets({ set: { [key]: value } }).set[key] ?? value;
 }
 
 function isSame(key: keyof ExplicitSettings, explicit: ExplicitSettings, record: EnsembleRecord): boolean {
@@ -62,18 +66,25 @@ export function findMemberDifferences(own: EnsembleRecord, desired: EnsembleReco
   const imageNote = own.image.used === desired.image.used ? ' (another image with the same name)' : '';
   const image = { setting: 'image', is: own.image.used, wanted: `${desired.image.used}${imageNote}` };
   const port = { setting: 'port', is: String(own.ports[id]), wanted: String(desired.ports[id]) };
-  const settings = settingsByChangePolicy('replace').map((key) => ({
-    setting: SETTINGS[key].flag,
-    is: formatSetting(key, own.settings[key]),
-    wanted: formatSetting(key, desired.settings[key]),
-  }));
+  const settings = settingsByChangePolicy('replace')
+    .filter((key) => formatSetting(key, own.settings[key]) !== formatSetting(key, desired.settings[key]))
+    .map((key) => ({
+      setting: SETTINGS[key].flag,
+      is: formatSetting(key, concealOldSecrets(own.settings)[key]),
+      wanted: formatSetting(key, desired.settings[key]),
+    }));
   const zooCfg = Object.keys({ ...own.settings.set, ...desired.settings.set })
     .sort()
     .filter((key) => own.settings.set[key] !== desired.settings.set[key])
-    .map((key) => ({ setting: key, is: own.settings.set[key] ?? 'none', wanted: desired.settings.set[key] ?? 'none' }));
+    .map((key) => ({
+      setting: key,
+      is: formatOldValue(key, own.settings.set[key]),
+      wanted: desired.settings.set[key] ?? 'none',
+    }));
   return [
     ...(own.image.id === desired.image.id ? [] : [image]),
-    ...[port, ...settings].filter(({ is, wanted }) => is !== wanted),
+    ...(port.is === port.wanted ? [] : [port]),
+    ...settings,
     ...zooCfg,
     ...findSecretDifferences(own, desired),
   ];

@@ -135,6 +135,10 @@ export const concealStoredSecrets = <T extends CustomSettings>(settings: T, owne
 export const concealReleasedSecrets = <T extends CustomSettings>(settings: T, owner: string): ConcealedSettings<T> =>
   concealSecrets(settings, (entry, position) => (entry.isSecret ? deriveId(owner, entry, position) : undefined));
 
+/** Conceals the secrets that an earlier release has stored as text, to show them in a change. */
+export const concealOldSecrets = <T extends CustomSettings>(settings: T): T =>
+  concealSecrets(settings, () => 'old').settings;
+
 /** Replaces the references with their values. A reference without a value stays. */
 export const revealSecrets = <T extends CustomSettings>(settings: T, values: PrivateValues): T =>
   mapEntries(settings, ({ option }) => values.get(referenceIn(option) ?? '') ?? option);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findDifferences } from '../../../../src/cluster/model/differences.js';
+import { findDifferences, findMemberDifferences } from '../../../../src/cluster/model/differences.js';
 import { SETTING_KEYS } from '../../../../src/cluster/model/settings.js';
 import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 
@@ -99,4 +99,16 @@ describe('finding the differences between settings', () => {
       { setting: 'image', is: 'zkd/zookeeper:3.9', wanted: 'zookeeper:3.8' },
     ]);
   });
+});
+
+it('a change does not show a secret that an earlier release has stored as text', () => {
+  const record = sampleRecord({ set: { 'api.key': 'hunter2' }, javaOptions: '-Ddb.pw=hunter3' });
+  const explicit = { set: { 'api.key': '<private:0123abcd>' }, javaOptions: '-Ddb.pw=<private:4567abcd>' };
+  const differences = [
+    ...findDifferences(explicit, record),
+    ...findMemberDifferences(record, sampleRecord(explicit), 1),
+  ];
+  expect(differences).toHaveLength(4);
+  expect(JSON.stringify(differences)).not.toContain('hunter');
+  expect(findMemberDifferences(record, record, 1)).toEqual([]);
 });
