@@ -198,12 +198,12 @@ async function checkTarget(session: ZooKeeperSession, request: MoveRequest, isUn
   for await (const { path, kind } of findMismatches(session, request, signal)) {
     const details = { reason: 'node-exists', path: to } as const;
     if (!isUnfinished) {
+      const below = advice`To move the tree below it: ${cmd`zkd znode mv ${from} ${joinPath(to, nodeName(from))}`}`;
+      const stat = await readStat(session, to);
+      const isEphemeral = stat !== 'denied' && stat?.kind === 'ephemeral';
       throw new ZkdError('conflict', `Cannot move "${from}": "${to}" already exists, and is different`, {
         details,
-        suggestions: [
-          cmd`zkd znode diff ${from} ${to}`,
-          advice`To move the tree below it: ${cmd`zkd znode mv ${from} ${joinPath(to, nodeName(from))}`}`,
-        ],
+        suggestions: [cmd`zkd znode diff ${from} ${to}`, ...(isEphemeral ? [] : [below])],
       });
     }
     if (kind !== 'different') continue;

@@ -71,6 +71,11 @@ describe('a dry run', () => {
     expect(await countReads(0, 2)).toBe(await countReads(2, 20));
   });
 
+  it('of znode mv suggests no move below an ephemeral target', async () => {
+    const { exitCode, stderr } = await world.run('mv', ['/app/config', '/app/lock'], { env });
+    expect([exitCode, stderr.includes('znode diff'), stderr.includes('below it')]).toEqual([4, true, false]);
+  });
+
   it('of znode rm counts the ephemeral znodes in its document', async () => {
     expect((await world.json('rm', ['/app', '-r'], { env })).document).toMatchObject({ removed: 3, ephemerals: 1 });
   });
