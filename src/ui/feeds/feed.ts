@@ -53,6 +53,7 @@ export async function* poll<Data>(
   read: () => Promise<Data>,
   { signal, intervalMs, revision = () => 0, isDue = () => false, onSlowRead }: PollOptions,
 ): AsyncGenerator<Data, never, undefined> {
+  let lastDurationMs = 0;
   for (;;) {
     const startedAt = performance.now();
     const lastRevision = revision();
@@ -62,7 +63,10 @@ export async function* poll<Data>(
     yield data;
     const pauseMs = Math.max(POLL_INTERVAL_MS, PAUSE_FACTOR * durationMs);
     await systemClock.sleep(Math.min(pauseMs, MAX_PAUSE_MS + durationMs), signal);
-    const dueAt = startedAt + Math.max(intervalMs, IDLE_PAUSE_FACTOR * durationMs);
+    // A single slow read shows that a server has stalled, and not that the read is costly.
+    const usualDurationMs = Math.min(durationMs, lastDurationMs);
+    lastDurationMs = durationMs;
+    const dueAt = startedAt + Math.max(intervalMs, IDLE_PAUSE_FACTOR * usualDurationMs);
     while (revision() === lastRevision && !isDue() && performance.now() < dueAt)
       await systemClock.sleep(POLL_INTERVAL_MS, signal);
   }

@@ -15,22 +15,23 @@ const MIN_SEARCH_INTERVAL_MS = 15_000;
 const SEARCH_INTERVAL_PER_NODE_MS = 10;
 const DEADLOCK_CHECK_INTERVAL_MS = 1000;
 
-/** Returns an empty list if the root of a search is missing, because ZooKeeper removes the znode of a free lock. */
-async function emptyIfMissing<State>(searching: Promise<State[]>, lookup: LookupContext): Promise<State[]> {
+/** Returns null if the root of a search is missing. That is no error, because ZooKeeper removes a free lock's znode. */
+async function unlessMissing<State>(searching: Promise<State[]>, lookup: LookupContext): Promise<State[] | null> {
   try {
     return await searching;
   } catch (error) {
     if (!hasReason(error, 'no-node')) throw error;
     await checkChroot(lookup);
-    return [];
+    return null;
   }
 }
 
 async function readLocks(root: string, { openLookup }: FeedContext, onVisit?: () => void) {
   const { reportLocks, findDeadlocks } = await loadInspection();
   const lookup = await openLookup();
-  const found = await emptyIfMissing(reportLocks(lookup, root, onVisit), lookup);
-  return { locks: found, deadlocks: findDeadlocks(found) };
+  const found = await unlessMissing(reportLocks(lookup, root, onVisit), lookup);
+  const locks = found ?? [];
+  return { locks, deadlocks: findDeadlocks(locks), isMissing: found === null };
 }
 
 /** Waits until one of the contenders has left its lock, at most until `dueAtMs`. Returns whether one has left. */
@@ -74,10 +75,11 @@ export const deadlocksFeed = {
       const pauseMs = isLarge ? Infinity : Math.max(MIN_SEARCH_INTERVAL_MS, SEARCH_INTERVAL_PER_NODE_MS * nodeCount);
       const dueAtMs = performance.now() + pauseMs;
       const contenders = involved.flatMap(({ holders, waiters }) => [...holders, ...waiters]).filter(isStuck);
-      if (await waitForDeparture(contenders, dueAtMs, context))
-        yield { nodeCount, search: { ...search, hasChanged: true } };
+      const hasChanged = await waitForDeparture(contenders, dueAtMs, context);
+      if (hasChanged) yield { nodeCount, search: { ...search, hasChanged } };
       if (isLarge) return;
-      await systemClock.sleep(Math.max(0, dueAtMs - performance.now()), signal);
+      // Other deadlocks may remain, so the search after a change does not wait.
+      if (!hasChanged) await systemClock.sleep(Math.max(0, dueAtMs - performance.now()), signal);
     }
   },
 };
@@ -96,7 +98,7 @@ export const leadersFeed = {
     const read = async (root: string, onVisit: () => void) => {
       const { reportElections } = await loadInspection();
       const lookup = await context.openLookup();
-      return emptyIfMissing(reportElections(lookup, root, onVisit), lookup);
+      return (await unlessMissing(reportElections(lookup, root, onVisit), lookup)) ?? [];
     };
     return followSearch(argument, read, context);
   },

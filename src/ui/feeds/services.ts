@@ -30,6 +30,7 @@ async function readInstances(service: string | undefined, stopped: StoppedContai
     findOwnName: async (name) => name,
     warn,
   });
+  if ((await viewing) === undefined) warn('The state of the containers is unknown');
   const empty = listing.rows.length === 0 ? describeEmptyRegistry(listing, query, []) : undefined;
   const suggestsAgent = needsAgent(listing) || (empty?.next !== undefined && !isProtected);
   return {

@@ -65,6 +65,18 @@ describe('the view of one lock', () => {
     await see(page, /^(?![^]*Deadlock)/);
   });
 
+  it('drops a deadlock that has ended, although the search of the whole tree is outdated', async () => {
+    const shop = await createDeadlock();
+    const page = await open('locks?path=/stuck/a');
+    await see(page, 'Deadlock: ');
+    // From now on, only the subtree's feed reaches the page.
+    await page.evaluate(`const parse = JSON.parse;
+      JSON.parse = (text) => (text.startsWith('{"key":"locks /",') ? { key: 'ignored' } : parse(text))`);
+    await contend(await connectForTest(), `/stuck/a/${curator.mutex(2)}`, 'third');
+    await shop.close();
+    await see(page, /^(?![^]*Deadlock)[^]*Who waits for whom[^]*“third”/);
+  });
+
   it('does not search the whole tree unless it has a waiter', async () => {
     const client = await connectForTest();
     await contend(client, `/alone/${curator.mutex(0)}`, 'first');
@@ -101,7 +113,7 @@ describe('the view of one lock', () => {
       { kind: 'delete', path: `/free/${curator.mutex(0)}` },
       { kind: 'delete', path: '/free' },
     ]);
-    await see(page, /No client holds or waits for a lock[^]*No elections were found/);
+    await see(page, /This znode does not exist[^]*No elections were found/);
     expect(await page.getByRole('alert').count()).toBe(0);
     await contend(client, `/free/${curator.mutex(0)}`, 'second');
     await see(page, '“second”');

@@ -10,7 +10,8 @@ it('a feed ends after a result that needed a blocking request, and keeps its war
       lookup.warn('This can block writes');
       lookup.onBlockingRequest?.();
       yield { state: 'running', nodes: 1 };
-      for (const endedAt of ['first', 'second']) yield { state: 'found', found: { locks: [], deadlocks: [] }, endedAt };
+      for (const endedAt of ['first', 'second'])
+        yield { state: 'found', found: { locks: [], deadlocks: [], isMissing: false }, endedAt };
     } finally {
       hasEnded = true;
     }

@@ -103,8 +103,8 @@ function ChangeDialog({ initial, onClosed }: { readonly initial: ChangeRequest; 
         {'problem' in state && state.problem && <Alert {...state.problem} />}
         {step === 'form' && <ChangeForm request={request} onInput={setRequest} />}
         <StepContent state={state} />
-        {isConfirming && <ConfirmName value={confirmation} onInput={setConfirmation} />}
         <div class="buttons">
+          {isConfirming && <ConfirmName value={confirmation} onInput={setConfirmation} />}
           {step === 'preview' && hasForm(request) && <Button onClick={showForm}>Back</Button>}
           <Button class="close" disabledReason={step === 'applying' && 'The change is running'} onClick={close}>
             {step === 'done' ? 'Close' : 'Cancel'}

@@ -113,6 +113,8 @@ const LockTable = ({ locks }: { readonly locks: readonly LockState[] }) => (
   />
 );
 
+const MissingPath = () => <Empty>This znode does not exist. If it is the path of a lock, that lock is free.</Empty>;
+
 const ElectionTable = ({ elections }: { readonly elections: readonly ElectionState[] }) => (
   <Table<ElectionState>
     rows={elections}
@@ -140,7 +142,7 @@ export function Locks({ query: { path } }: { readonly query: Query }) {
       <Card title="Locks" feed={locks.feed}>
         {(search) => (
           <SearchOutcome search={search} onRequest={locks.request}>
-            {(data) => <LockTable locks={data.locks} />}
+            {(data) => (data.isMissing ? <MissingPath /> : <LockTable locks={data.locks} />)}
           </SearchOutcome>
         )}
       </Card>

@@ -13,7 +13,7 @@ const ROW_HEIGHT_PX = 26;
 /** Rows are rendered and loaded in blocks of this size, so that not every scroll step queries the server. */
 const BLOCK_ROWS = 20;
 
-function ancestorsOf(path: string): string[] {
+export function ancestorsOf(path: string): string[] {
   const parent = parentPath(path);
   return parent === null ? [] : [...ancestorsOf(parent), parent];
 }

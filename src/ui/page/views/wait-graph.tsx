@@ -12,7 +12,7 @@ import { Alert, useTruncatedList } from '../components.js';
 import { formatList } from '../../../runtime/text/plural.js';
 import { groupByHolders, layOutArrows, type Arrow, type GraphRow } from './wait-graph-layout.js';
 
-export type Locks = Extract<DataOf<'locks'>, { state: 'found' }>['found'];
+export type Locks = Omit<Extract<DataOf<'locks'>, { state: 'found' }>['found'], 'isMissing'>;
 
 const MAX_ROWS = 12;
 const MAX_BOXES = 30;

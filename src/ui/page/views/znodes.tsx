@@ -3,7 +3,7 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import { goTo, type Query } from '../address.js';
 import { ErrorBoundary } from '../error-boundary.js';
 import { useFeed } from '../live.js';
-import { Card, Empty, pathColumn, Table } from '../components.js';
+import { Badge, Card, Empty, pathColumn, Table } from '../components.js';
 import { Tree } from './tree.js';
 import { Searching } from './tree-search.js';
 import { Znode } from './znode.js';
@@ -15,12 +15,18 @@ interface SearchResultsProps {
   readonly number: number;
 }
 
+const FinishedSearch = () => (
+  <p class="summary">
+    <Badge>not live</Badge> To search again, press Enter in the search field.
+  </p>
+);
+
 function SearchResults({ text, inData, number }: SearchResultsProps) {
   return (
     <Card title={`Search for “${text}”`} feed={useFeed(inData ? 'findData' : 'findName', `${number} ${text}`)}>
       {({ paths, difference, nodesSoFar }) => (
         <>
-          {nodesSoFar !== null && <Searching nodes={nodesSoFar} />}
+          {nodesSoFar === null ? <FinishedSearch /> : <Searching nodes={nodesSoFar} />}
           <Table<string>
             rows={paths}
             columns={{ Path: pathColumn((path) => path) }}
