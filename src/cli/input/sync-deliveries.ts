@@ -12,6 +12,7 @@ import {
   type LookupContext,
   type TargetSelector,
 } from '../../services/configuration/index.js';
+import { mayBeDefaultName } from '../../services/registry/index.js';
 import { deliveryRulesOf, desiredTargetsOf, type DeliveryFlagValues } from '../flags/config/delivery.js';
 import { readInput } from '../flags/znode/znode.js';
 import type { Invocation } from './invocation.js';
@@ -19,7 +20,7 @@ import type { Invocation } from './invocation.js';
 /** The settings in which the deliveries of one command can differ. */
 export type SelectedDelivery = Pick<DeliverySpec, 'selector' | 'source' | 'roots' | 'owner' | 'after'>;
 
-/** Returns the deliveries. It calls `lookUp` only if they depend on earlier ones. */
+/** Returns the deliveries. It calls `lookUp` only if they depend on earlier ones, or on the selected ensemble. */
 export type DeliveryFinder = (lookUp: LookUp) => Promise<readonly SelectedDelivery[]>;
 type LookUp = <T>(work: (context: LookupContext) => Promise<T>) => Promise<T>;
 
@@ -51,14 +52,13 @@ export async function readSyncInput(input: SyncInput): Promise<DeliveryFinder> {
   if (template !== undefined) {
     if (prefixes.length > 0) throw new ZkdError('usage', 'PREFIX cannot be used with --template');
     const source = templateSource(asUtf8(await readInput(template, stdin, TEMPLATE_SIZE_LIMIT)));
-    return async () => [{ ...settings, selector: await withOwnNames(desired, input), source }];
+    return async (lookUp) => [{ ...settings, selector: await findSelector(desired, input, lookUp), source }];
   }
   return async (lookUp) => {
-    const selector = await withOwnNames(desired, input);
     const groups =
       format === undefined
-        ? await lookUp((context) => groupByFormat(selector, context))
-        : new Map([[format, selector]]);
+        ? await lookUp(async (context) => groupByFormat(await withOwnNames(desired, input), context))
+        : new Map([[format, await findSelector(desired, input, lookUp)]]);
     return [...groups].map(([chosen, targets]) => ({
       ...settings,
       selector: targets,
@@ -67,6 +67,13 @@ export async function readSyncInput(input: SyncInput): Promise<DeliveryFinder> {
   };
 }
 
+async function findSelector(desired: TargetSelector, input: SyncInput, lookUp: LookUp): Promise<TargetSelector> {
+  const hasDefaultNames =
+    desired.kind === 'named' && desired.targets.some(({ container }) => mayBeDefaultName(container));
+  return hasDefaultNames ? lookUp(() => withOwnNames(desired, input)) : desired;
+}
+
+/** Call it in a look-up, which connects first, because an address identifies an ensemble only while that runs. */
 async function withOwnNames(selector: TargetSelector, { findOwnName }: SyncInput): Promise<TargetSelector> {
   if (selector.kind === 'service') return selector;
   const targets = selector.targets.map(async ({ container, path }) => ({

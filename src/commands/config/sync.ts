@@ -111,8 +111,7 @@ Containers are updated one at a time, and each must be healthy again before the 
     const { args, flags } = await this.parse(ConfigSync);
     const prefixes = (args.prefix ?? []).map(parseKey);
     const { invocation, context } = this;
-    const findOwnName = (name: string): Promise<string> =>
-      this.#waitForEngine(flags, this.interruption(), () => this.requireOwnName(name));
+    const findOwnName = this.requireOwnName;
     const findDeliveries = await readSyncInput({ prefixes, flags, invocation, stdin: context.stdin, findOwnName });
     return this.sessions.retryStart(async () => {
       const warning = await describeLoneProfile(this.sessions.openSession, flags.root, prefixes);
@@ -256,26 +255,20 @@ Containers are updated one at a time, and each must be healthy again before the 
     );
   }
 
-  /** Reads earlier deliveries. */
-  #lookUp<T>(flags: SyncFlags, work: (context: LookupContext) => Promise<T>): Promise<T> {
-    const { registry, service } = flags;
+  /** Reads earlier deliveries. A watcher waits for the engine, which may start later than zkd. */
+  #lookUp<T>({ registry, service, watch }: SyncFlags, work: (context: LookupContext) => Promise<T>): Promise<T> {
+    const isOutage = (error: unknown): boolean => {
+      if (!watch || this.isDryRun || !hasReason(error, 'unreachable')) return false;
+      this.output.printWarningOnce(messageOf(error));
+      return true;
+    };
     const attempt = async (session: ZooKeeperSession): Promise<T> => {
       const engine = await this.engine();
       const view = await viewEngine(engine);
       const identity = service === undefined ? undefined : await this.identity.read(engine);
       return work({ session, engine, view, identity, registry });
     };
-    return this.sessions.run((session, signal) => this.#waitForEngine(flags, signal, () => attempt(session)));
-  }
-
-  /** A watch may start before the engine, so it repeats the work until the engine responds. */
-  #waitForEngine<T>({ watch }: SyncFlags, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-    const isOutage = (error: unknown): boolean => {
-      if (!watch || this.isDryRun || !hasReason(error, 'unreachable')) return false;
-      this.output.printWarningOnce(messageOf(error));
-      return true;
-    };
-    return retryDuringOutage({ signal, isOutage }, work);
+    return this.sessions.run((session, signal) => retryDuringOutage({ signal, isOutage }, () => attempt(session)));
   }
 
   /** Works like `sessions.run`, but uses the session of the look-up if that is still open. */

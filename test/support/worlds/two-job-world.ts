@@ -33,7 +33,13 @@ export async function createTwoJobWorld() {
       return result;
     }
 
-    return { znodes, run, succeed, startAgent: () => startAgent({ engine, znodes }, { cluster }) };
+    return {
+      znodes,
+      ports: { ...base, znodes },
+      run,
+      succeed,
+      startAgent: () => startAgent({ engine, znodes }, { cluster }),
+    };
   }
 
   /** Returns an engine that waits for `action` before the first call of this method. */

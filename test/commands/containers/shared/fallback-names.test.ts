@@ -2,6 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { balancerNameOf } from '../../../../src/services/registry/index.js';
 import { useFakeHostPorts, useRefusedConnections } from '../../../fakes/fake-host-ports.js';
+import { runCommand } from '../../../support/run-command.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createTwoJobWorld, type TwoJobWorld } from '../../../support/worlds/two-job-world.js';
 
@@ -57,6 +58,19 @@ describe('replicas', () => {
       world.b.run(`config:sync shop --target ${name}:/tmp/shop.env`, world.engine, { ZKD_CONNECT: stdout.trim() });
     expect(await sync('web-2')).toMatchObject({ exitCode: 3 });
     expect(await sync('web-1')).toMatchObject({ exitCode: 0 });
+    expect(await world.engine.readFile('b-web-1', '/tmp/shop.env')).toBeDefined();
+    expect(await world.engine.readFile('web-1', '/tmp/shop.env')).toBeUndefined();
+  });
+
+  it('are told apart by a config sync that starts before its ensemble', async () => {
+    await world.a.succeed(RUN);
+    await world.b.succeed(RUN);
+    await world.b.succeed('config:set shop/mode live');
+    const { stdout } = await world.b.succeed('cluster:inspect --format {{.connect}}');
+    await world.engine.stopContainer('zkd-b-1', { timeoutMs: 1 });
+    const argv = ['shop', '--target', 'web-1:/tmp/shop.env', '--connect', stdout.trim()];
+    const onSession = () => void world.engine.startContainer('zkd-b-1');
+    await runCommand('config:sync', argv, world.b.ports, { onSession });
     expect(await world.engine.readFile('b-web-1', '/tmp/shop.env')).toBeDefined();
     expect(await world.engine.readFile('web-1', '/tmp/shop.env')).toBeUndefined();
   });
