@@ -497,7 +497,7 @@ it(
     expect(exitCode, stderr).toBe(0);
     expect(stdout).toMatch(/^packages +missing.* zsh/m);
     expect(stdout, 'a download that only root can use').not.toMatch(/^kubernetes /m);
-    expect(stdout).toMatch(/^client +left out: curl is not installed$/m);
+    expect(stdout).toMatch(/^node +left out: curl is not installed$/m);
     expect(await readdir(join(sandbox.folder, '.cache/zkd-setup'))).toContain('compose');
   },
 );
