@@ -27,6 +27,7 @@ const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   node: ['/vault', '/vault/key', LOCK],
   history: ['/vault', '/vault/key', '/reopened', '/gone/key', '/public'],
   findData: ['SECRET'],
+  instances: ['', 'web'],
 };
 let cluster: Cluster;
 let session: ZooKeeperSession;
