@@ -19,6 +19,8 @@ const COMMANDS = {
 let world: ReplicaWorld;
 /** The names of the containers whose health check fails. */
 let failing: Set<string>;
+/** Runs at the start of each health check, so that no check passes before a test has looked at the replica's file. */
+let onHealthCheck: (name: string) => unknown;
 /** The replicas in the order in which the command has first changed them. */
 let turns: Set<string>;
 let onSecondTurn: () => unknown;
@@ -31,8 +33,9 @@ function runHealthChecks(): void {
   const timer = setInterval(() => {
     for (const name of running) {
       try {
-        if (world.engine.container(name).state === 'running')
-          world.engine.setHealth(name, failing.has(name) ? 'unhealthy' : 'healthy');
+        if (world.engine.container(name).state !== 'running') continue;
+        onHealthCheck(name);
+        world.engine.setHealth(name, failing.has(name) ? 'unhealthy' : 'healthy');
       } catch {
         // The container does not exist now.
       }
@@ -63,6 +66,7 @@ function recordTurns(): void {
 
 beforeEach(async () => {
   failing = new Set();
+  onHealthCheck = () => undefined;
   turns = new Set();
   world = await createReplicaWorld(4, ['--health-cmd', 'true', '--restart', 'unless-stopped']);
   runHealthChecks();
@@ -141,13 +145,12 @@ it.each([SYNC, `${SYNC} --exec reload`])(
   'repeating "%s" spares the others while the replica that has rejected the file is unhealthy',
   async (line) => {
     onSecondTurn = () => undefined;
-    const breakOnRed = setInterval(() => ALL.filter((name) => fileOf(name) === 'COLOR=red\n').map(failHealthCheck), 50);
-    onTestFinished(() => clearInterval(breakOnRed));
+    onHealthCheck = (name) => fileOf(name) === 'COLOR=red\n' && failing.add(name);
     const run = async () => (await world.run(`${line} --health-timeout 3s`)).exitCode;
     expect([await run(), await run(), await run()]).toEqual([9, 9, 9]);
     expect([...failing]).toEqual(['web-1']);
     expect(ALL.map(fileOf)).toEqual(ALL.map(() => 'COLOR=blue\n'));
-    clearInterval(breakOnRed);
+    onHealthCheck = () => undefined;
     failing.clear();
     expect(await run()).toBe(0);
   },
@@ -157,8 +160,7 @@ it('a file that was rejected before is delivered if its unhealthy replica now re
   onSecondTurn = () => undefined;
   let goodContent = 'COLOR=blue\n';
   const check = (name: string) => (fileOf(name) === goodContent ? failing.delete(name) : failHealthCheck(name));
-  const checks = setInterval(() => ALL.forEach(check), 50);
-  onTestFinished(() => clearInterval(checks));
+  onHealthCheck = check;
   expect((await world.run(SYNC)).exitCode).toBe(9);
   goodContent = 'COLOR=red\n';
   ALL.forEach(check);
