@@ -51,7 +51,8 @@ export function evaluateHealth(
   const { lastHealthCheck } = current;
   const health = effectiveHealth(current);
   if (health === null || ignoresHealth) return elapsedMs >= MIN_UPTIME_MS ? 'healthy' : 'not-yet';
-  const hasNewCheck = lastHealthCheck !== null && (wasRestarted || Date.parse(lastHealthCheck.startedAt) >= notifiedAt);
+  // A check of the same millisecond may have started first.
+  const hasNewCheck = lastHealthCheck !== null && (wasRestarted || Date.parse(lastHealthCheck.startedAt) > notifiedAt);
   if (health === 'unhealthy' && hasNewCheck)
     return before.health === 'unhealthy' ? 'still-unhealthy' : { problem: 'its health check failed' };
   return health === 'healthy' && hasNewCheck && lastHealthCheck.hasPassed ? 'healthy' : 'not-yet';

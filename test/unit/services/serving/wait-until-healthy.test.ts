@@ -32,6 +32,11 @@ describe('a container that was notified of a new file', () => {
     expect(evaluate({}, {}, 1000)).toBe('healthy');
   });
 
+  it('is not judged by a health check from the millisecond of the notification', () => {
+    const lastHealthCheck = { ...check(2), startedAt: new Date(notifiedAt).toISOString() };
+    expect(evaluate({ health: 'healthy' }, { health: 'healthy', lastHealthCheck })).toBe('not-yet');
+  });
+
   it('is healthy only after a new health check succeeds', () => {
     const before: Facts = { health: 'healthy', lastHealthCheck: check(1) };
     expect(evaluate(before, before)).toBe('not-yet');
