@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { withoutConnectionEvent } from '../../support/clients/zkcli-output.js';
 import { ZKD } from '../../support/machines/machine.js';
 import { docker, useEnsembles } from '../../support/scenario.js';
 import { startZkd, zkd } from '../../support/zkd.js';
@@ -45,10 +46,8 @@ describe('a command in a member', () => {
   });
 
   it('connects zkCli.sh to the member, and names its address to a command that expects port 2181', async () => {
-    expect(await zkd(argv('zkCli.sh', 'ls', '/zookeeper'))).toMatchObject({
-      exitCode: 0,
-      stdout: expect.stringContaining('[config, quota]') as string,
-    });
+    const { exitCode, stdout } = await zkd(argv('zkCli.sh', 'ls', '/zookeeper'));
+    expect([exitCode, withoutConnectionEvent(stdout)]).toEqual([0, expect.stringContaining('[config, quota]')]);
     const { stderr } = await zkd(argv('echo', 'localhost:2181'));
     expect(stderr).toContain(`Member 1 listens on ${container}:`);
   });
@@ -238,8 +237,7 @@ describe('the shell of ZooKeeper', { tags: ['script'] }, () => {
   it('takes commands from a pipe', async () => {
     const { exitCode, stdout } = await zkd(['cluster', 'shell', name], { input: 'create /from-a-pipe x\nls /\n' });
     expect(exitCode).toBe(0);
-    // zkCli.sh may print the event of its connection between the names of the list.
-    expect(stdout.replaceAll(/\n(WATCHER::|WatchedEvent .*)\n/g, '')).toMatch(/\[from-a-pipe, zookeeper\]/);
+    expect(withoutConnectionEvent(stdout)).toMatch(/\[from-a-pipe, zookeeper\]/);
   });
 
   it('is interactive at a terminal, and passes on the exit code of zkCli.sh', async () => {

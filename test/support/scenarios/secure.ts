@@ -13,6 +13,7 @@ import { observe } from '../../../src/cluster/observe/observe.js';
 import { readTlsFiles } from '../../../src/servers/connection/tls-files.js';
 import { findPemBlocks } from '../../../src/runtime/text/pem.js';
 import { queryServer, openSession, parseConnectString, type TlsOptions } from '../../../src/zookeeper/index.js';
+import { withoutConnectionEvent } from '../clients/zkcli-output.js';
 import { until, useWriters, type Writer } from '../clients/curator-writer.js';
 import { KAZOO, openKazoo, ZK_CLI } from '../clients/external-clients.js';
 import { failureOf } from '../failure-of.js';
@@ -97,7 +98,8 @@ export function testSecuring(image: string, size: 1 | 3): void {
     const before = { ZKD_CLUSTER: name, ZKD_CONNECT: cluster.connect };
     for (const env of [{ ZKD_CLUSTER: name }, await succeed<Record<string, string>>(['cluster', 'env', name]), before])
       expect((await zkd(['znode', 'ls', '/'], { env })).stdout).toContain('secure');
-    expect((await zkd(['cluster', 'shell', name], { input: 'ls /\n' })).stdout).toContain('[plain, secure, zookeeper]');
+    const { stdout } = await zkd(['cluster', 'shell', name], { input: 'ls /\n' });
+    expect(withoutConnectionEvent(stdout)).toContain('[plain, secure, zookeeper]');
   });
 
   it('the Python client of the manual can connect', async () => {
