@@ -6,10 +6,8 @@ import { isUnavailable } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import {
   NO_EXPLANATION,
-  describeOtherOwner,
   explainUnregistered,
   findOwnName,
-  hasDefaultName,
   mayBeDefaultName,
   viewEngine,
   type AgentPresence,
@@ -20,7 +18,6 @@ import {
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { AgentNeed } from '../agent/agent-host.js';
 import { describeUnregistered, summarizeUnregistered } from '../render/services/unregistered.js';
-import { otherOwnerError } from '../shared/other-owner.js';
 import type { RegistryListing } from '../shared/registry-listing.js';
 import { confirmNamedCluster } from '../target/find-ensemble.js';
 import { SessionIdentity } from '../target/registry-identity.js';
@@ -68,19 +65,6 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
     const cluster =
       target.kind === 'ensemble' ? target.cluster : await confirmNamedCluster(target, this.targets.context);
     return cluster === undefined ? name : findOwnName(name, cluster, await this.engine());
-  };
-
-  /** Works like {@link findOwnName}, but rejects with `not-found` if only another ensemble has this default name. */
-  protected readonly requireOwnName = async (name: string): Promise<string> => {
-    if (!mayBeDefaultName(name)) return name;
-    const engine = await this.engine();
-    const identity = await this.identity.read(engine);
-    const ownName = await findOwnName(name, identity.cluster, engine);
-    const container = await engine.findContainer(ownName);
-    if (!container || !hasDefaultName(container)) return ownName;
-    const owner = describeOtherOwner(container, identity);
-    if (owner !== undefined) throw otherOwnerError(container, owner);
-    return ownName;
   };
 
   /** Reads the containers of the engine. If the engine is unavailable, warns once and returns undefined. */

@@ -10,9 +10,7 @@ import {
   type DeliveryOverrides,
   type DeliverySpec,
   type LookupContext,
-  type TargetSelector,
 } from '../../services/configuration/index.js';
-import { mayBeDefaultName } from '../../services/registry/index.js';
 import { deliveryRulesOf, desiredTargetsOf, type DeliveryFlagValues } from '../flags/config/delivery.js';
 import { readInput } from '../flags/znode/znode.js';
 import type { Invocation } from './invocation.js';
@@ -20,7 +18,7 @@ import type { Invocation } from './invocation.js';
 /** The settings in which the deliveries of one command can differ. */
 export type SelectedDelivery = Pick<DeliverySpec, 'selector' | 'source' | 'roots' | 'owner' | 'after'>;
 
-/** Returns the deliveries. It calls `lookUp` only if they depend on earlier ones, or on the selected ensemble. */
+/** Returns the deliveries. It calls `lookUp` only if they depend on earlier ones. */
 export type DeliveryFinder = (lookUp: LookUp) => Promise<readonly SelectedDelivery[]>;
 type LookUp = <T>(work: (context: LookupContext) => Promise<T>) => Promise<T>;
 
@@ -35,13 +33,10 @@ interface SyncInput {
   readonly flags: SyncFlagValues;
   readonly invocation: Invocation;
   readonly stdin: Parameters<typeof readInput>[1];
-  /** Returns the name of the container that the name in a target means. */
-  readonly findOwnName: (name: string) => Promise<string>;
 }
 
 /** Checks the flags and reads the template, which needs neither ZooKeeper nor the engine. */
-export async function readSyncInput(input: SyncInput): Promise<DeliveryFinder> {
-  const { prefixes, flags, invocation, stdin } = input;
+export async function readSyncInput({ prefixes, flags, invocation, stdin }: SyncInput): Promise<DeliveryFinder> {
   const { service, template, format, root, registry } = flags;
   const hasSource = prefixes.length > 0 || template !== undefined;
   if (!hasSource && service !== undefined) return createRepetition(service, flags, invocation);
@@ -52,35 +47,17 @@ export async function readSyncInput(input: SyncInput): Promise<DeliveryFinder> {
   if (template !== undefined) {
     if (prefixes.length > 0) throw new ZkdError('usage', 'PREFIX cannot be used with --template');
     const source = templateSource(asUtf8(await readInput(template, stdin, TEMPLATE_SIZE_LIMIT)));
-    return async (lookUp) => [{ ...settings, selector: await findSelector(desired, input, lookUp), source }];
+    return async () => [{ ...settings, selector: desired, source }];
   }
   return async (lookUp) => {
     const groups =
-      format === undefined
-        ? await lookUp(async (context) => groupByFormat(await withOwnNames(desired, input), context))
-        : new Map([[format, await findSelector(desired, input, lookUp)]]);
+      format === undefined ? await lookUp((context) => groupByFormat(desired, context)) : new Map([[format, desired]]);
     return [...groups].map(([chosen, targets]) => ({
       ...settings,
       selector: targets,
       source: keysSource(prefixes, chosen),
     }));
   };
-}
-
-async function findSelector(desired: TargetSelector, input: SyncInput, lookUp: LookUp): Promise<TargetSelector> {
-  const hasDefaultNames =
-    desired.kind === 'named' && desired.targets.some(({ container }) => mayBeDefaultName(container));
-  return hasDefaultNames ? lookUp(() => withOwnNames(desired, input)) : desired;
-}
-
-/** Call it in a look-up, which connects first, because an address identifies an ensemble only while that runs. */
-async function withOwnNames(selector: TargetSelector, { findOwnName }: SyncInput): Promise<TargetSelector> {
-  if (selector.kind === 'service') return selector;
-  const targets = selector.targets.map(async ({ container, path }) => ({
-    container: await findOwnName(container),
-    path,
-  }));
-  return { kind: 'named', targets: await Promise.all(targets) };
 }
 
 /** Only flags on the command line override the stored settings. A variable was probably meant for other deliveries. */

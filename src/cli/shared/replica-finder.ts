@@ -11,9 +11,11 @@ import {
   type SelectedRegistry,
 } from '../../services/registry/index.js';
 import {
+  adviseOnId,
   findLabelledReplicas,
   findReplicas,
   noReplicasError,
+  otherOwnerError,
   type ReplicaQuery,
   type Replicas,
 } from '../../services/registry/replicas/index.js';
@@ -24,7 +26,6 @@ import { confirmNamedCluster } from '../target/find-ensemble.js';
 import type { SessionIdentity } from '../target/registry-identity.js';
 import { connectOfVariable } from '../target/selection.js';
 import type { Targets } from '../target/targets.js';
-import { adviseOnId, otherOwnerError } from './other-owner.js';
 
 /** An outage is a likely reason to read logs, so it must not delay them. An explicit `--timeout` replaces this. */
 const CONNECT_TIMEOUT_MS = 1500;

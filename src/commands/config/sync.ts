@@ -35,7 +35,7 @@ import {
 import type { Engine } from '../../engine/index.js';
 import { hasReason, isInterruption, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { viewEngine } from '../../services/registry/index.js';
+import { defaultNameOf, viewEngine } from '../../services/registry/index.js';
 import { findReplicas } from '../../services/registry/replicas/index.js';
 import { declareSelf, readDeclaration } from '../../servers/sessions/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
@@ -111,8 +111,7 @@ Containers are updated one at a time, and each must be healthy again before the 
     const { args, flags } = await this.parse(ConfigSync);
     const prefixes = (args.prefix ?? []).map(parseKey);
     const { invocation, context } = this;
-    const findOwnName = this.requireOwnName;
-    const findDeliveries = await readSyncInput({ prefixes, flags, invocation, stdin: context.stdin, findOwnName });
+    const findDeliveries = await readSyncInput({ prefixes, flags, invocation, stdin: context.stdin });
     return this.sessions.retryStart(async () => {
       const warning = await describeLoneProfile(this.sessions.openSession, flags.root, prefixes);
       if (warning !== undefined) this.output.printWarning(warning);
@@ -157,8 +156,8 @@ Containers are updated one at a time, and each must be healthy again before the 
     const by = readDeclaration(declareSelf(this.context.env));
     const rules = { ...deliveryRulesOf(flags), isDefaultTimeout: !this.invocation.isSet('health-timeout') };
     const engine = await this.engine();
-    const forService = flags.service !== undefined ? this.#createServiceSpec(engine) : {};
-    const requests = deliveries.map((delivery): DeliverySpec => ({ ...rules, ...delivery, by, ...forService }));
+    const callbacks = this.#createCallbacks(engine);
+    const requests = deliveries.map((delivery): DeliverySpec => ({ ...rules, ...delivery, by, ...callbacks }));
     if (flags.watch && !this.isDryRun) {
       await this.#watch(
         requests.map((request) => ({ ...request, settleMs: flags.settle })),
@@ -223,7 +222,7 @@ Containers are updated one at a time, and each must be healthy again before the 
     return { version, containers: outcomes.map(documentOf), ...this.#skipFields, dryRun };
   }
 
-  #createServiceSpec(engine: Engine): Pick<DeliverySpec, 'identify' | 'onSkip'> {
+  #createCallbacks(engine: Engine): Pick<DeliverySpec, 'identify' | 'onSkip'> {
     return {
       identify: () => this.identity.read(engine),
       onSkip: (skips) => {
@@ -265,7 +264,8 @@ Containers are updated one at a time, and each must be healthy again before the 
     const attempt = async (session: ZooKeeperSession): Promise<T> => {
       const engine = await this.engine();
       const view = await viewEngine(engine);
-      const identity = service === undefined ? undefined : await this.identity.read(engine);
+      const hasFallbackNames = view.containers.some((container) => defaultNameOf(container) !== undefined);
+      const identity = service !== undefined || hasFallbackNames ? await this.identity.read(engine) : undefined;
       return work({ session, engine, view, identity, registry });
     };
     return this.sessions.run((session, signal) => retryDuringOutage({ signal, isOutage }, () => attempt(session)));

@@ -111,6 +111,7 @@ export {
   hasDefaultName,
   hasFallbackName,
   mayBeDefaultName,
+  preferOwnName,
   renameReplica,
 } from './records/fallback-names.js';
 export {

@@ -46,6 +46,7 @@ export function createDeliveryHelpers(services: ReturnType<typeof useBalancedSer
         timeoutMs: 20_000,
         maxUnavailable: { count: 1 },
         by: null,
+        identify: async () => ({}),
         ...overrides,
       },
       {

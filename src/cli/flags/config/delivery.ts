@@ -112,7 +112,7 @@ export function desiredTargetsOf({ target, service, path }: DeliveryFlagValues):
   throw new ZkdError('usage', 'No target specified: use --target CONTAINER:PATH, or --service NAME with --path PATH');
 }
 
-export function deliveryRulesOf(flags: DeliveryFlagValues): Omit<DeliveryRules, 'by'> {
+export function deliveryRulesOf(flags: DeliveryFlagValues): Omit<DeliveryRules, 'by' | 'identify'> {
   const { mode, owner, 'health-timeout': timeoutMs, 'max-unavailable': maxUnavailable = { count: 1 } } = flags;
   return { after: afterDeliveryOf(flags), owner: { mode, ...owner }, timeoutMs, maxUnavailable };
 }

@@ -25,6 +25,7 @@ import {
 import { chooseFormat } from './earlier-deliveries.js';
 import { copyDeliveredFiles } from './hand-over.js';
 import { deliverIntoStoppedContainer } from './into-stopped-container.js';
+import { clusterOf } from './recipient.js';
 import { describeRejection, readRejection, rejectionPath } from './rejections.js';
 import { readStoredDeliveries, storeDelivery, type StoredDelivery } from './stored-deliveries.js';
 
@@ -149,13 +150,15 @@ function warnAboutSignal({ path, after }: PlannedFile, earlier: StoredDelivery, 
 }
 
 async function writeFile(
-  { id, name }: ContainerDetails,
+  container: ContainerDetails,
   { path, content, owner, isSecret }: PlannedFile,
   { service, timeoutMs }: StartFilesRequest,
   { engine, signal }: StartFilesContext,
 ): Promise<void> {
+  const { id, name } = container;
   const delivery = {
     container: id,
+    cluster: clusterOf(container),
     paths: [path],
     content: content.bytes,
     owner,

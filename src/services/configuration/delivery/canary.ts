@@ -8,6 +8,7 @@ import { versionOf } from './delivery-source.js';
 import type { ContainerDelivery, FileFailure } from './container-delivery.js';
 import type { Rejection } from './rejections.js';
 import { isStranded } from './stranded.js';
+import { findRecipient } from './recipient.js';
 
 type Condition = ReplicaState['kind'];
 
@@ -32,10 +33,11 @@ export interface Examination {
 
 export async function examine(
   engine: Engine,
-  { container: name, paths, hasApplied }: ContainerDelivery,
+  delivery: ContainerDelivery,
   lastRejection: Rejection | undefined,
 ): Promise<Examination> {
-  const container = await engine.findContainer(name);
+  const { paths, hasApplied } = delivery;
+  const container = await findRecipient(engine, delivery);
   if (container && (await isStranded(engine, container, paths, lastRejection)))
     return { condition: 'crashing', hasContent: false, isUnfinished: true, isStranded: true };
   const condition = conditionOf(container);

@@ -6,10 +6,9 @@ import type { ContainerFile, FileWithBackup } from './backup.js';
 import type { DeliveredPaths } from './delivered-paths.js';
 import type { Rejection } from './rejections.js';
 import type { ServingContext } from '../../serving/index.js';
+import type { Recipient } from './recipient.js';
 
-export interface ContainerDelivery extends HealthTimeout {
-  /** The container's name. If the container is replaced, the new container is found by the same name. */
-  readonly container: string;
+export interface ContainerDelivery extends HealthTimeout, Recipient {
   /** Absolute paths in the container. */
   readonly paths: readonly string[];
   readonly content: Buffer;

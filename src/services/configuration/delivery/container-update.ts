@@ -23,13 +23,14 @@ import type { MaxUnavailable, UpdateTarget } from './rolling.js';
 import type { Rejection } from './rejections.js';
 import type { Skip } from './skips.js';
 import { runUnderLease, type RegistryIdentity } from '../../registry/index.js';
+import type { Recipient } from './recipient.js';
 
 /** Delivery settings that do not depend on the content. */
 export interface DeliveryRules extends Pick<ContainerDelivery, 'owner' | 'after' | 'timeoutMs' | 'isDefaultTimeout'> {
   readonly maxUnavailable: MaxUnavailable;
   readonly by: DeclaredOwner | null;
-  /** Returns the ZooKeeper of the latest session. A service's containers that belong to another one are skipped. */
-  readonly identify?: () => Promise<RegistryIdentity>;
+  /** Returns the ZooKeeper of the latest session. The containers of another one get no file by default. */
+  readonly identify: () => Promise<RegistryIdentity>;
 }
 
 export interface DeliveryRequest extends DeliveryRules {
@@ -82,9 +83,8 @@ export interface DeliveryOutcome {
 
 export const hasFile = ({ outcome }: DeliveryOutcome): boolean => outcome === 'delivered' || outcome === 'unchanged';
 
-export interface ContainerUpdate extends UpdateTarget {
+export interface ContainerUpdate extends UpdateTarget, Recipient {
   progress: UpdateTarget['progress'];
-  readonly container: string;
   readonly records: readonly TargetRecord[];
   /** The records that differ from the stored ones. */
   readonly unsaved: readonly TargetRecord[];
@@ -121,7 +121,7 @@ async function readUpdate(
   group: readonly [DeliveryTarget, ...DeliveryTarget[]],
 ): Promise<ContainerUpdate> {
   const { engine, roots, source, isSecret } = request;
-  const [{ container, isHealthy, isOutOfService = false, isHeld = false, isStopped = false }] = group;
+  const [{ container, cluster, isHealthy, isOutOfService = false, isHeld = false, isStopped = false }] = group;
   const unsaved: TargetRecord[] = [];
   const records = await Promise.all(
     group.map(async ({ path, service }) => {
@@ -135,6 +135,7 @@ async function readUpdate(
   const paths = group.map(({ path }) => path);
   return {
     container,
+    cluster,
     isHealthy,
     isOutOfService,
     isHeld,
@@ -160,7 +161,7 @@ const isRecorded = (records: readonly TargetRecord[], containerId: string, versi
 
 export function toContainerDelivery(
   request: DeliveryRequest,
-  { container, records, outcome, isOutOfService }: ContainerUpdate,
+  { container, cluster, records, outcome, isOutOfService }: ContainerUpdate,
 ): ContainerDelivery {
   const { content, appliedVersions, owner, after, timeoutMs, isDefaultTimeout, isSecret, signal } = request;
   const notificationId = notificationIdOf(after);
@@ -171,6 +172,7 @@ export function toContainerDelivery(
     (isRecorded(records, containerId, content.version) && isNotified);
   return {
     container,
+    cluster,
     paths: outcome.paths,
     content: content.bytes,
     owner,

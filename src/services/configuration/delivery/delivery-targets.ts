@@ -11,6 +11,7 @@ import {
 } from '../../registry/index.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { compare } from '../../../runtime/compare.js';
+import { clusterOf, type Recipient } from './recipient.js';
 
 export type TargetSelector = { readonly kind: 'named'; readonly targets: readonly NamedTarget[] } | ServiceSelector;
 
@@ -25,7 +26,7 @@ export interface NamedTarget {
   readonly path: string;
 }
 
-export interface DeliveryTarget extends NamedTarget {
+export interface DeliveryTarget extends NamedTarget, Recipient {
   /** The container's service, or null if the container was selected by name. */
   readonly service: string | null;
   /** Whether the container is running and, if it has a health check, healthy. */
@@ -123,6 +124,7 @@ function notRunningError(container: string, { state, labels }: ContainerSummary)
 
 const targetOf = (container: ContainerSummary, path: string, service: string | null): DeliveryTarget => ({
   container: container.name,
+  cluster: clusterOf(container),
   path,
   service,
   isHealthy: isHealthy(container),

@@ -7,6 +7,7 @@ import { compare } from '../../../runtime/compare.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { preferOwnName } from '../../registry/index.js';
 import { findNamedContainer, findReplicas, type LocalEngine } from '../../registry/replicas/index.js';
 import { KEY_FORMATS, type KeyFormat } from '../formats/key-formats.js';
 import { listPrefixes } from '../store/keys.js';
@@ -60,7 +61,8 @@ export async function groupByFormat(
   }
   const groups = new Map<KeyFormat, { kind: 'named'; targets: NamedTarget[] }>();
   for (const target of selector.targets) {
-    const container = findNamedContainer(target.container, context.view)?.name;
+    const ownName = preferOwnName(target.container, context.identity?.cluster, context.view.containers);
+    const container = findNamedContainer(ownName, context.view)?.name;
     const [last] = await readAppliedRecords(context, (name) => name === `${container}:${target.path}`);
     const format = chooseFormat(target.path, last && appliedFormatOf(last));
     groups.set(format, { kind: 'named', targets: [...(groups.get(format)?.targets ?? []), target] });

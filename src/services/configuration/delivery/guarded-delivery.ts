@@ -9,6 +9,7 @@ import { deleteRecord } from './delivery-records.js';
 import type { DeliveryTarget } from './delivery-targets.js';
 import { readRejection, rejectionPath, writeRejection, type Rejection } from './rejections.js';
 import { storeDelivery } from './stored-deliveries.js';
+import { findRecipient } from './recipient.js';
 
 function listPaths({ engine, roots, targets }: DeliveryRequest): string[] {
   return [...new Set(targets.map((target) => rejectionPath({ ...target, engine, registry: roots.registry })))];
@@ -16,9 +17,10 @@ function listPaths({ engine, roots, targets }: DeliveryRequest): string[] {
 
 /** Stores a complete delivery to a service in its replicas, so that it can be repeated. */
 async function storeSettings(engine: Engine, { targets, roots, source, owner, after }: DeliveryRequest): Promise<void> {
-  const store = async ({ container: name, service, path }: DeliveryTarget): Promise<void> => {
+  const store = async (target: DeliveryTarget): Promise<void> => {
+    const { service, path } = target;
     if (service === null) return;
-    const container = await engine.findContainer(name);
+    const container = await findRecipient(engine, target);
     if (container) await storeDelivery(engine, container, { service, path, root: roots.root, source, owner, after });
   };
   const ignoreUnwritable = ignoreError('A read-only or removed container stores nothing, and needs the full command', {

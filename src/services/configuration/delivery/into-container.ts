@@ -22,6 +22,7 @@ import { addDeliveredPaths, type DeliveredPaths } from './delivered-paths.js';
 import { versionOf } from './delivery-source.js';
 import { chooseNewOwnership } from './file-ownership.js';
 import { replaceFiles } from './replace-files.js';
+import { findRecipient } from './recipient.js';
 
 /** The engine writes underneath these mounts without an error, where the program cannot see the file. */
 const RUNTIME_MOUNT = /^\/(dev|proc|sys)\//;
@@ -35,7 +36,7 @@ export async function deliverIntoContainer(engine: Engine, delivery: ContainerDe
   const { signal, isServiceInstance } = delivery;
   const timeoutMs = isServiceInstance ? 0 : delivery.timeoutMs;
   const attempt = async (): Promise<ContainerOutcome | undefined> => {
-    const container = await engine.findContainer(delivery.container);
+    const container = await findRecipient(engine, delivery);
     if (!container) return undefined;
     const hasCrashed = container.state === 'restarting' || (container.state === 'exited' && delivery.isStranded);
     const needsStart = hasCrashed && delivery.isCanary;
@@ -56,7 +57,7 @@ export async function deliverIntoContainer(engine: Engine, delivery: ContainerDe
   };
   const outcome = await retryUntil(attempt, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
   if (outcome) return outcome;
-  const found = await engine.findContainer(delivery.container);
+  const found = await findRecipient(engine, delivery);
   const problem = describeContainerState(classifyContainer(found));
   throw new ZkdError('failure', `${problem}, and it did not start again within ${formatDurationMs(timeoutMs)}`, {
     details: { reason: 'gone' },
@@ -75,7 +76,7 @@ export async function listAsDelivered(
 
 /** Whether a delivery would leave the container as it is. Changes nothing. */
 export async function isDelivered(engine: Engine, delivery: ContainerDelivery): Promise<boolean> {
-  const container = await engine.findContainer(delivery.container);
+  const container = await findRecipient(engine, delivery);
   if (!container) return false;
   return (await compareFiles(engine, container, delivery)).isDone;
 }

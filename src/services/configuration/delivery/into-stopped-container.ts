@@ -11,6 +11,7 @@ import { versionOf } from './delivery-source.js';
 import type { ContainerDelivery, ContainerOutcome } from './container-delivery.js';
 import { compareFiles, deliverIntoContainer, listAsDelivered } from './into-container.js';
 import { writeOrRestore } from './write-files.js';
+import { findRecipient } from './recipient.js';
 
 export const UNCHECKED = 'it was not running, so zkd has not checked that it works with the new file';
 
@@ -29,7 +30,7 @@ export async function deliverIntoStoppedContainer(
   delivery: ContainerDelivery,
   isTarget: boolean,
 ): Promise<ContainerOutcome> {
-  const container = await engine.findContainer(delivery.container);
+  const container = await findRecipient(engine, delivery);
   if (!container || !(isTarget || isCrashLooping(container)))
     throw new ZkdError('failure', 'it was stopped or removed', { details: { reason: 'gone' } });
   if (container.state === 'running' && !isCrashLooping(container)) return deliverIntoContainer(engine, delivery);

@@ -4,6 +4,7 @@ import { hasReason } from '../../../errors.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { readWithBackup, type FileWithBackup } from './backup.js';
 import type { ContainerDelivery } from './container-delivery.js';
+import { findRecipient } from './recipient.js';
 
 const UNKNOWN_STATE = 'zkd could not check which file the container has';
 
@@ -21,7 +22,7 @@ export async function describeFileState(
 ): Promise<string | undefined> {
   if (hasReason(error, 'unreachable')) return UNKNOWN_STATE;
   const describe = async (): Promise<string | undefined> => {
-    const container = await engine.findContainer(delivery.container);
+    const container = await findRecipient(engine, delivery);
     if (!container) return undefined;
     const files = await Promise.all(delivery.paths.map((path) => readWithBackup(engine, container.id, path)));
     const states = files.map((file) => `the container ${describeVersion(file, delivery)}`);
@@ -44,7 +45,7 @@ export async function describeLeftFiles(
   drainedIds: ReadonlySet<string> | undefined,
 ): Promise<string[]> {
   const subject = `Container "${delivery.container}"`;
-  const container = await engine.findContainer(delivery.container);
+  const container = await findRecipient(engine, delivery);
   if (!container) return [`${subject} no longer exists`];
   const files = await Promise.all(delivery.paths.map((path) => readWithBackup(engine, container.id, path)));
   const drain = drainedIds?.has(container.id) ? ', and zkd has started to drain it' : '';

@@ -4,7 +4,8 @@ import { viewEngine } from '../../registry/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { DeliveryOutcome, DeliveryRequest, DeliveryRules } from './container-update.js';
 import { renderContent, sourcesRequestOf, type SourceRoots, type DeliverySource } from './delivery-source.js';
-import { findNamedContainers, type TargetSelector } from './delivery-targets.js';
+import type { TargetSelector } from './delivery-targets.js';
+import { findNamedTargets } from './named-targets.js';
 import { hasSecrets } from '../store/secrets.js';
 import { readSources } from '../templates/sources.js';
 import { findServiceTargets } from './service-targets.js';
@@ -44,16 +45,16 @@ export async function planDelivery(
   { allowsMissing, ...context }: DeliveryContext,
 ): Promise<DeliveryPlan> {
   const view = await viewEngine(engine);
-  const identity = await request.identify?.();
+  const { identify, roots } = request;
   const { targets, missing, skips } =
     selector.kind === 'named'
-      ? { ...findNamedContainers(selector.targets, view), skips: [] }
-      : await findServiceTargets(session, selector, request.roots.registry, { engine, view, identity });
+      ? { ...(await findNamedTargets(selector.targets, view, identify)), skips: [] }
+      : await findServiceTargets(session, selector, roots.registry, { engine, view, identity: await identify() });
   request.onSkip?.(skips);
   const isMissingFatal = !allowsMissing && (selector.kind === 'named' || targets.length === 0);
   if (missing[0] && isMissingFatal) throw missing[0];
   for (const error of missing) context.onWarning(error.message);
-  const sources = await readSources(session, sourcesRequestOf(request.source, request.roots), context.signal);
+  const sources = await readSources(session, sourcesRequestOf(request.source, roots), context.signal);
   const content = await renderContent(request.source, sources, context.signal);
   const isSecret = await hasSecrets(session, sources.configuration);
   return {

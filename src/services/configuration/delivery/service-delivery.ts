@@ -87,7 +87,7 @@ class ServiceDelivery {
     const { session, engine } = this.clients;
     const { selector, roots, identify } = this.spec;
     const view = await viewEngine(engine);
-    const local = { engine, view, identity: await identify?.() };
+    const local = { engine, view, identity: await identify() };
     const found = await findServiceTargets(session, selector, roots.registry, local);
     return { ...found, containers: view.containers };
   }

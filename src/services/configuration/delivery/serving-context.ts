@@ -13,7 +13,9 @@ export async function toServingContext(clients: Clients, request: DeliveryReques
     update: () => undefined,
     warn: withoutRepetitions(request.onWarning),
   };
-  const identity = await request.identify?.();
+  // A container that was selected by its name or id may belong to any ZooKeeper.
+  const isForService = request.targets.some(({ service }) => service !== null);
+  const identity = isForService ? await request.identify() : undefined;
   const root = roots.registry;
   return { ...identity, ...clients, root, timeoutMs, isDefaultTimeout, signal, observer, drainedIds: new Set() };
 }

@@ -5,7 +5,8 @@
 import type { ContainerDetails, Engine } from '../../../engine/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { readWithBackup } from './backup.js';
-import { findExitedTargets, type DeliveryTarget } from './delivery-targets.js';
+import { findExitedTargets, type DeliveryTarget, type TargetSelector } from './delivery-targets.js';
+import { selectOwnTargets } from './named-targets.js';
 import type { DeliverySpec } from './plan-delivery.js';
 import { readRejection, rejectionPath, type Rejection } from './rejections.js';
 import type { LocalEngine } from '../../registry/replicas/index.js';
@@ -24,10 +25,12 @@ export async function isStranded(
 export async function findStrandedTargets(
   session: ZooKeeperSession,
   { engine, view }: LocalEngine,
-  { selector, roots }: DeliverySpec,
+  { selector, roots, identify }: DeliverySpec,
 ): Promise<DeliveryTarget[]> {
   const stranded: DeliveryTarget[] = [];
-  for (const target of findExitedTargets(selector, view)) {
+  const selection = selector.kind === 'named' ? await selectOwnTargets(selector.targets, view, identify) : undefined;
+  const ownSelector: TargetSelector = selection ? { kind: 'named', targets: selection.own } : selector;
+  for (const target of findExitedTargets(ownSelector, view)) {
     const path = rejectionPath({ ...target, engine: view.engine, registry: roots.registry });
     const rejection = await readRejection(session, path);
     const container = rejection?.container === target.container && (await engine.findContainer(target.container));

@@ -3,6 +3,7 @@ import type { Engine, EngineIdentity } from '../../../engine/index.js';
 import { isUnavailable } from '../../../errors.js';
 import {
   ContainerObserver,
+  defaultNameOf,
   followRegistry,
   isInstanceOf,
   joinContainers,
@@ -13,13 +14,8 @@ import {
 } from '../../registry/index.js';
 import { retryDuringOutage } from '../../../runtime/async/retry-during-outage.js';
 import type { SessionSource, ZooKeeperSession } from '../../../zookeeper/index.js';
-import {
-  findInstances,
-  findNamedContainers,
-  type FoundTargets,
-  type ServiceSelector,
-  type TargetSelector,
-} from './delivery-targets.js';
+import { findInstances, type FoundTargets, type ServiceSelector, type TargetSelector } from './delivery-targets.js';
+import { findNamedTargets } from './named-targets.js';
 import type { DeliverySpec } from './plan-delivery.js';
 import { RegistrationGate } from './registration-gate.js';
 import { findCandidates } from '../../registry/replicas/index.js';
@@ -99,7 +95,7 @@ export class TargetTracker {
     const selector = this.#selector;
     const found =
       selector.kind === 'named'
-        ? findNamedContainers(selector.targets, view)
+        ? await findNamedTargets(selector.targets, view, this.#identifyRegistry)
         : await this.#findInstances(selector, view);
     this.#track(found.targets);
     return found;
@@ -119,7 +115,7 @@ export class TargetTracker {
 
   async #findInstances(selector: ServiceSelector, view: EngineView): Promise<FoundTargets> {
     const session = await this.#context.sharedSession();
-    const local = { engine: this.#context.engine, view, identity: await this.#identifyRegistry?.() };
+    const local = { engine: this.#context.engine, view, identity: await this.#identifyRegistry() };
     // An exited container gets the file when it starts. One in a crash loop may never run long enough for that.
     const states = ['running', 'restarting', 'paused'] as const;
     const registrations = joinContainers(this.#registry?.instances ?? [], view);
@@ -171,7 +167,9 @@ export class TargetTracker {
     const selector = this.#selector;
     const isInstance = selector.kind === 'service' && isInstanceOf(container, selector.service);
     const lastStart = this.#lastStarts.get(container.name) ?? this.#lastStarts.get(id);
-    if (lastStart === undefined && !isInstance) return;
+    const defaultName = defaultNameOf(container);
+    const mayReplaceTarget = defaultName !== undefined && this.#lastStarts.has(defaultName);
+    if (lastStart === undefined && !isInstance && !mayReplaceTarget) return;
     const start = container.state === 'running' ? `${id} ${container.startedAt ?? ''}` : NOT_STARTED;
     this.#lastStarts.set(container.name, start);
     if (start === NOT_STARTED || start === lastStart) return;

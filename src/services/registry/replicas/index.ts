@@ -10,4 +10,5 @@ export {
   type Replicas,
   type SkippedReplica,
 } from './find-replicas.js';
+export { adviseOnId, otherOwnerError } from './other-owner.js';
 export { readReplicaLogs, type ReplicaLine } from './replica-logs.js';

@@ -1,9 +1,11 @@
 /** Another ensemble on the engine has the default name of a replica or a balancer. */
 import { beforeEach, describe, expect, it } from 'vitest';
+import { waitUntil } from '../../../../src/runtime/async/retry-until.js';
 import { balancerNameOf } from '../../../../src/services/registry/index.js';
 import { useFakeHostPorts, useRefusedConnections } from '../../../fakes/fake-host-ports.js';
 import { runCommand } from '../../../support/run-command.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
+import { signalsFromNow } from '../../../support/signals.js';
 import { createTwoJobWorld, type TwoJobWorld } from '../../../support/worlds/two-job-world.js';
 
 useFakeHostPorts();
@@ -73,6 +75,41 @@ describe('replicas', () => {
     await runCommand('config:sync', argv, world.b.ports, { onSession });
     expect(await world.engine.readFile('b-web-1', '/tmp/shop.env')).toBeDefined();
     expect(await world.engine.readFile('web-1', '/tmp/shop.env')).toBeUndefined();
+  });
+
+  it.each(['during', 'after'])('are told apart by a watch if a name changes its owner %s a delivery', async (when) => {
+    const eventually = async (isMet: () => boolean | Promise<boolean>) =>
+      expect(await waitUntil(isMet, { timeoutMs: 60_000, intervalMs: 100 }), String(isMet)).toBe(true);
+    const readFile = async (name: string) => String((await world.engine.readFile(name, '/tmp/shop.env')) ?? '');
+    await world.b.succeed(RUN);
+    await world.b.succeed('config:set shop/mode live');
+    const send = signalsFromNow();
+    let output = { stdout: '', stderr: '' };
+    const argv = ['shop', '--target', 'web-1:/tmp/shop.env', '--watch', '--health-timeout', '3s', '--cluster', 'b'];
+    const watching = runCommand('config:sync', argv, world.b.ports, { onOutput: (soFar) => (output = soFar) });
+    try {
+      await eventually(async () => (await readFile('web-1')) === 'MODE=live\n');
+      if (when === 'after') await eventually(() => output.stdout.includes('web-1'));
+      for (const name of ['web-1', 'web-2']) await world.engine.removeContainer(name, { force: true });
+      await world.a.succeed(RUN);
+      await eventually(() => output.stderr.includes('web-1 belongs to ensemble "a"'));
+      await world.b.succeed(RUN);
+      await eventually(async () => (await readFile('b-web-1')) === 'MODE=live\n');
+      expect(await readFile('web-1')).toBe('');
+    } finally {
+      send('SIGTERM');
+      await watching;
+    }
+  });
+
+  it('keep the format of their last delivery if config sync selects them by their default names', async () => {
+    await world.a.succeed(RUN);
+    await world.b.succeed(RUN);
+    await world.b.succeed('config:set shop/mode live');
+    await world.b.succeed('config:sync shop --target web-1:/tmp/shop.env --format yaml');
+    await world.b.succeed('config:set shop/mode test');
+    await world.b.succeed('config:sync shop --target web-1:/tmp/shop.env');
+    expect(String(await world.engine.readFile('b-web-1', '/tmp/shop.env'))).toBe('mode: test\n');
   });
 
   it('get other names if another job takes the default ones after the plan was made', async () => {

@@ -31,6 +31,7 @@ async function start(name: string): Promise<string> {
 const deliver = (delivery: Partial<ContainerDelivery> = {}, through: Engine = engine) =>
   deliverIntoContainer(through, {
     container: 'app',
+    cluster: undefined,
     paths: [PATH],
     content: Buffer.from('new'),
     owner: {},

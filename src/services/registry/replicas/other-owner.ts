@@ -1,7 +1,7 @@
 /** Every ensemble uses the same default names, so only an id selects another ensemble's container for a change. */
-import type { ContainerSummary } from '../../engine/index.js';
-import { ZkdError } from '../../errors.js';
-import { MIN_ID_LENGTH } from '../../services/registry/replicas/index.js';
+import type { ContainerSummary } from '../../../engine/index.js';
+import { ZkdError } from '../../../errors.js';
+import { MIN_ID_LENGTH } from './find-replicas.js';
 
 export const adviseOnId = ({ id }: ContainerSummary): string =>
   `To select that container, use its id: ${id.slice(0, MIN_ID_LENGTH)}`;
