@@ -63,7 +63,7 @@ describe('a balancer that is replaced', () => {
 describe('records of a newer zkd', () => {
   it('are reported by config status, which shows the other targets and exits with 9', async () => {
     const world = await createBalancerWorld();
-    world.znodes.put('/zkd/config/targets/web-1:%2Fapp.env@E', { data: '{"version":3}' });
+    world.znodes.put('/zkd/config/targets/web-1:%2Fapp.env@E', { data: '{"version":4}' });
     const options = { env: { ZKD_CONNECT: CONNECT } };
     const { exitCode, stderr } = await runCommand(
       'config:status',
@@ -80,7 +80,7 @@ describe('records of a newer zkd', () => {
     await world.serve('web', 'web-1');
     const path = '/docker/web/web-1';
     const record = JSON.parse(world.znodes.text(path) ?? '') as { readonly zkd: object };
-    world.znodes.put(path, { data: JSON.stringify({ ...record, zkd: { ...record.zkd, version: 2 } }) });
+    world.znodes.put(path, { data: JSON.stringify({ ...record, zkd: { ...record.zkd, version: 3 } }) });
     const options = { env: { ZKD_CONNECT: CONNECT } };
     const outside = { ...world, zooKeeper: createWorld().zooKeeper };
     const { exitCode, stderr } = await runCommand('containers:ls', [], outside, options);

@@ -11,6 +11,7 @@ import {
   ownerOf,
   readDigests,
   RUN_LABEL,
+  RUN_LABEL_VERSION,
   withNeighbours,
 } from '../registry/index.js';
 import {
@@ -52,7 +53,7 @@ export async function findRemovable(service: string, engine: Engine, selected: S
 }
 
 export function rejectNewerFormat({ name, labels }: ContainerSummary): void {
-  const versions = { version: readDigests(labels)['version'], known: 1 };
+  const versions = { version: readDigests(labels)['version'], known: RUN_LABEL_VERSION };
   const newer = newerFormatError(`Label ${RUN_LABEL} of container "${name}"`, versions, { container: name });
   if (newer) throw newer;
 }

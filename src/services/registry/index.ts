@@ -60,6 +60,7 @@ export {
   parseIdentity,
   readServersLabel,
   RUN_LABEL,
+  RUN_LABEL_VERSION,
   type RegistryIdentity,
 } from './records/ownership.js';
 export {

@@ -32,7 +32,7 @@ export interface SourceParent {
 
 export interface TreeHeader {
   readonly root: string;
-  /** The ancestors from the top down. The list is empty for an export of a release before 0.12.0. */
+  /** The ancestors from the top down. The list is empty for an export of version 1. */
   readonly parents: readonly SourceParent[];
   readonly exportedAt: string;
   /** The ensemble's latest zxid before the export; null if unknown. */
@@ -60,7 +60,8 @@ export type TreeLine =
 export const EMPTY_OR_NULL: Buffer = Buffer.alloc(0);
 
 export const FORMAT = 'zkd-znodes';
-const VERSION = 1;
+/** Version 2 has added `parents`. */
+const VERSION = 2;
 
 export function formatHeader({ root, exportedAt, firstZxid, ephemerals, parents }: TreeHeader): string {
   return formatJson({ format: FORMAT, version: VERSION, root, exportedAt, firstZxid, ephemerals, parents });
@@ -124,10 +125,10 @@ const isZxidOrNull = (value: unknown): value is string | null => value === null 
 function parseHeader(line: Fields, fail: Fail): TreeLine {
   const { format, version, root, exportedAt, firstZxid, ephemerals, parents = [] } = line;
   if (format !== FORMAT) return fail(`is not the header of a zkd export ("format":"${FORMAT}")`);
-  if (version !== VERSION) {
+  if (!isCount(version) || version < 1 || version > VERSION) {
     const newer = newerFormatError('it', { version, known: VERSION });
     const hint = newer ? `: ${newer.message}` : '';
-    return fail(`has format version ${JSON.stringify(version)}; this zkd reads ${VERSION}${hint}`);
+    return fail(`has format version ${JSON.stringify(version)}; this zkd reads 1 to ${VERSION}${hint}`);
   }
   if (
     typeof root !== 'string' ||

@@ -67,7 +67,7 @@ describe('a backup of external servers', () => {
     await useEngine();
     await servers.setFacts('enforce.auth.enabled=true', 'secureClientPort=2281');
     const { file, backup } = await servers.backUpToFolder();
-    expect(backup).toMatchObject({ version: 1, external: { requirements: ['login', 'tls'] } });
+    expect(backup).toMatchObject({ version: 3, external: { requirements: ['login', 'tls'] } });
     const refused = await servers.run('cluster:restore', [file, 'copy']);
     expect(refused.exitCode, refused.stderr).toBe(12);
     expect(refused.stderr).toContain('require a login and TLS');

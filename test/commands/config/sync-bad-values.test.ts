@@ -331,17 +331,17 @@ describe('a restart by config sync', () => {
   });
 });
 
-it('only a file from several prefixes has a record of version 2', async () => {
+it('only a file from several prefixes has mergedSource in its record', async () => {
   const record = (): unknown => JSON.parse(world.znodes.text(pathsBelow('targets')[0] ?? '') ?? '');
   world.znodes.put('/config/shop,prod/color', { data: 'gold' });
   await config(SYNC.replace('shop', 'shop shop,prod'));
   expect(record()).toMatchObject({
-    version: 2,
+    version: 3,
     mergedSource: { kind: 'keys', prefix: ['shop', 'shop,prod'], format: 'dotenv' },
   });
   expect(record()).not.toHaveProperty('source');
   expect([colorOf('web-1'), (await config('status')).exitCode]).toEqual(['gold', 0]);
   await config(SYNC);
-  expect(record()).toMatchObject({ version: 1, source: { prefix: 'shop' } });
+  expect(record()).toMatchObject({ version: 3, source: { prefix: 'shop' }, applied: { format: 'dotenv' } });
   expect(record()).not.toHaveProperty('mergedSource');
 });

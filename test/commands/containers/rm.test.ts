@@ -191,7 +191,7 @@ describe('the scope of containers rm', () => {
   });
 
   it('excludes a service with a container of a newer zkd', async () => {
-    await copyReplica('web-3', { 'zkd.run': '{"version":2}' });
+    await copyReplica('web-3', { 'zkd.run': '{"version":3}' });
     expect(await zkd('containers:rm web --force')).toMatchObject({ exitCode: 12 });
     expect(await listRemaining()).toHaveLength(3);
   });

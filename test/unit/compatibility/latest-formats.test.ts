@@ -5,14 +5,23 @@
 import { writeFile } from 'node:fs/promises';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { ContainerDetails } from '../../../src/engine/index.js';
+import { parseManifest } from '../../../src/operations/data/formats/manifest.js';
 import { readDeclaration } from '../../../src/servers/sessions/declared-owner.js';
+import { appliedFormatOf, readRecord } from '../../../src/services/configuration/delivery/delivery-records.js';
 import { readStoredDeliveries } from '../../../src/services/configuration/delivery/stored-deliveries.js';
 import { readHistory } from '../../../src/services/deployment/history.js';
 import { isAsleep } from '../../../src/services/deployment/sleep-mark.js';
+import { acquireAutomaticLease } from '../../../src/services/registry/agent/automatic-lease.js';
+import { agentLeasePath } from '../../../src/services/registry/agent/leader-lease.js';
+import { findAgent } from '../../../src/services/registry/agent/running-agent.js';
 import { AgentStore } from '../../../src/services/registry/detached/index.js';
-import { parseRecord } from '../../../src/services/registry/records/records.js';
+import { formatRecord, parseRecord, type ZkdRecord } from '../../../src/services/registry/records/records.js';
+import type { RunRequest } from '../../../src/services/registry/run/run-plan.js';
+import { conflictOf } from '../../../src/services/registry/run/run-steps.js';
+import { parseLine } from '../../../src/znodes/transfer/record-format.js';
 import { FakeAgentProcesses } from '../../fakes/fake-agent-processes.js';
 import { FakeEngine } from '../../fakes/fake-engine.js';
+import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { useFolder } from '../../support/worlds/backup-world.js';
 
 /** The keys of the encrypted samples are derived from this id. */
@@ -23,11 +32,21 @@ const DELIVERIES =
   '{"version":1,"nonce":"y19evS8GHbnJVHB7","tag":"VnFJLT10uIRidQfk0XyAGQ==","data":"zFT5xe0QkRijHp8EteNYk00dNc1wRFA/55gDSNKqchhUdPm8FARcJvk7korie8IEt+28FX7zmjlAmAWAKuCq99W3fZJxWIw7Vn7lz5lv8nSHkKBhD2ZOEfspeuzcq/wJdm9utX40DSb4oVaAuGk1+QRyUXbaRNtGeEzM//hun/dtX0nj3MUn/sNpLcaOypprH8m+bYiJk8Zeu9kNIbaROIV8H/kinLL20XJFO1hHcP2lrYV51NstoJqkI1tDmSkZjtUShRPVRAl3zIwzEUg="}';
 const SLEEP_MARK = '{"version":1,"startedAt":"2026-01-02T03:04:05.000Z"}\n';
 const WORKER =
-  '{"name":"jobs","id":"jobs-1","address":null,"port":null,"sslPort":null,"payload":null,"registrationTimeUTC":0,"serviceType":"DYNAMIC","uriSpec":null,"zkd":{"version":1,"tags":[],"metadata":{},"weight":1,"container":{"id":"aaaaaaaaaaaa","name":"jobs-1","image":"jobs:1"},"engine":{"id":"E","name":"host"},"keeper":"agent"}}';
+  '{"name":"jobs","id":"jobs-1","address":null,"port":null,"sslPort":null,"payload":null,"registrationTimeUTC":0,"serviceType":"DYNAMIC","uriSpec":null,"zkd":{"version":2,"tags":[],"metadata":{},"weight":1,"container":{"id":"aaaaaaaaaaaa","name":"jobs-1","image":"jobs:1"},"engine":{"id":"E","name":"host"},"keeper":"agent"}}';
 const LOCK_OWNER =
   '{"zkd":{"host":"ci","pid":7,"container":null,"job":null,"outerSession":"0x1f","jobContainer":"migrate","version":2}}';
 const AGENT_STATE =
   '{"version":2,"host":"ci","boot":"b","namespace":"n","scope":{"engine":{"id":"E","endpoint":"13bca6be1e26"},"root":"/docker","chroot":null,"cluster":"zk"},"isAutomatic":true,"flags":{},"servers":[{"host":"127.0.0.1","port":2181}],"pid":7,"startedAt":"8","status":"leading"}\n';
+const AGENT_LEASE =
+  '{"host":"ci","pid":7,"advertise":"network","isExplicit":true,"cluster":"zk","claimsAddresses":false,"startedAt":"8","isAutomatic":true,"version":2}';
+const DELIVERED_FILE =
+  '{"engine":{"id":"E","name":"host"},"container":"web-1","path":"/app.conf","service":"web","isSecret":false,"root":"/config","registry":"/docker","source":{"kind":"keys","prefix":"app","format":"json"},"applied":{"version":"30ce4f628018","format":"dotenv","at":"2026-01-02T03:04:05.000Z","containerId":"aaaaaaaaaaaa","told":null,"by":null},"version":3}';
+const RUN_LABEL =
+  '{"IMAGE":"530f969e426a","--service":"bde1489624c3","--port":"48449a14a4ff","--network":"4e5ef144c51c","--cluster or --connect":"3c4586eaa96c","connection":"cd105d9d2b58","--config":"08c45fcc9f70","version":2}';
+const EXPORT_HEADER =
+  '{"format":"zkd-znodes","version":2,"root":"/app","exportedAt":"2026-01-02T03:04:05.000Z","firstZxid":"0x10","ephemerals":false,"parents":[{"path":"/","acl":[{"scheme":"sasl","id":"ops","permissions":["read"]}],"nextSequence":7}]}';
+const MANIFEST =
+  '{"version":3,"createdAt":"2026-01-02T03:04:05.000Z","cluster":"zoo","external":{"name":"zoo:2181","server":"zoo:2181","userZnodes":1,"oldestCreations":[],"skippedCheck":null,"requirements":["login","tls"]},"zookeeper":"3.9.3","settings":{},"znodes":null,"digest":null,"zxid":"0x10","lastChangeAt":null,"files":[]}';
 
 describe('a file in a replica', () => {
   let engine: FakeEngine;
@@ -72,10 +91,74 @@ describe('a file in a replica', () => {
   });
 });
 
+describe('the label of a replica', () => {
+  const request: RunRequest = {
+    service: 'web',
+    port: 80,
+    replicas: 1,
+    network: 'app',
+    connect: 'zk:2181',
+    ensemble: 'zk',
+    connectNames: [],
+    tags: [],
+    metadata: {},
+    container: { image: 'web:1' },
+    startFiles: [{ prefix: 'app', path: '/app.env' }],
+  };
+  const replica = { name: 'web-1', labels: { 'zkd.run': RUN_LABEL }, env: {} };
+
+  it('is read in version 2, which is not one of its settings', () => {
+    expect(conflictOf(request, replica)).toEqual([]);
+    expect(conflictOf({ ...request, startFiles: [] }, replica)).toEqual([
+      { container: 'web-1', differs: ['--config'] },
+    ]);
+  });
+});
+
 describe('a znode', () => {
-  it('is read as the record of a worker', () => {
+  it('is read as the record of a worker, in version 2', () => {
     const record = parseRecord('/docker/jobs/jobs-1', Buffer.from(WORKER));
-    expect(record).toMatchObject({ address: null, port: null, problem: null });
+    expect(record).toMatchObject({ address: null, port: null, problem: null, engineId: 'E' });
+  });
+
+  it('is written in version 2 for a worker, even if it replaces a record of version 1', () => {
+    const worker: ZkdRecord = {
+      service: 'jobs',
+      id: 'jobs-1',
+      address: null,
+      port: null,
+      registeredAtMs: 0,
+      payload: 'none',
+      tags: [],
+      metadata: {},
+      weight: 1,
+      container: { id: 'aaaaaaaaaaaa', name: 'jobs-1', image: 'jobs:1' },
+      engine: { id: 'E', name: 'host' },
+      isAgentManaged: true,
+    };
+    expect(formatRecord(worker)).toBe(WORKER);
+    expect(formatRecord({ ...worker, unknown: { version: 1 } })).toBe(WORKER);
+  });
+
+  it('is read as the lease of an automatic agent, in version 2', async () => {
+    const server = new FakeZooKeeper();
+    server.put(`${agentLeasePath('E', '/docker')}/turn-0000000000`, { data: AGENT_LEASE });
+    const agent = await findAgent(await openFakeSession(server), 'E', '/docker');
+    expect(agent).toMatchObject({ state: 'running', isUserManaged: false, rules: { cluster: 'zk' } });
+  });
+
+  it('is written in version 2 for the lease of an automatic agent', async () => {
+    const server = new FakeZooKeeper();
+    const session = await openFakeSession(server);
+    const { path } = await acquireAutomaticLease(session, '/lease', new AbortController().signal, { startedAt: '8' });
+    expect(JSON.parse(server.text(path) ?? '')).toMatchObject({ version: 2, isAutomatic: true, startedAt: '8' });
+  });
+
+  it('is read as the record of a delivered file, in version 3', async () => {
+    const server = new FakeZooKeeper();
+    server.put('/target', { data: DELIVERED_FILE });
+    const record = await readRecord(await openFakeSession(server), '/target');
+    expect(record && appliedFormatOf(record)).toBe('dotenv');
   });
 
   it('is read as the owner of a lock, in version 2', () => {
@@ -90,5 +173,19 @@ describe('the state of an agent', () => {
     await writeFile(pathOf('zk.json'), AGENT_STATE);
     const agents = new AgentStore({ XDG_STATE_HOME: pathOf('state') }, new FakeAgentProcesses());
     expect(await agents.read(pathOf('zk.json'))).toMatchObject({ pid: 7, isAutomatic: true, scope: { cluster: 'zk' } });
+  });
+});
+
+describe('an export', () => {
+  it('is read in version 2', () => {
+    const parent = { path: '/', acl: [{ scheme: 'sasl', id: 'ops', permissions: ['read'] }], nextSequence: 7 };
+    expect(parseLine(EXPORT_HEADER, 1)).toMatchObject({ type: 'header', root: '/app', parents: [parent] });
+  });
+});
+
+describe('the manifest of a backup', () => {
+  it('is read in version 3', () => {
+    const { external } = parseManifest(Buffer.from(MANIFEST), 'zoo.tar.gz');
+    expect(external?.requirements).toEqual(['login', 'tls']);
   });
 });

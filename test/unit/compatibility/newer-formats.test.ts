@@ -153,7 +153,7 @@ describe('on a container', () => {
 
   it('a record of a later version is neither changed nor deleted', async () => {
     await once();
-    withOwn({ version: 2 });
+    withOwn({ version: 3 });
     const newer = server.text(path());
     const message = `Field "zkd" of "${path()}" was written by a newer zkd; upgrade zkd to use it`;
     expect((await once()).problems).toEqual([{ container: 'web-1', problem: message }]);
@@ -199,7 +199,7 @@ describe('the record of a target', () => {
     if (!found) throw new Error('no record');
     await writeRecord(session, { ...found, isSecret: false }, { isNew: false });
     expect(json(server.text(path))).toEqual({ ...RECORD, group: 'a', version: 1 });
-    server.put(path, { data: JSON.stringify({ version: 3 }) });
+    server.put(path, { data: JSON.stringify({ version: 4 }) });
     const message = 'The record of target "web-1:/app.env" was written by a newer zkd; upgrade zkd to use it';
     expect(await failureOf(readRecord(session, path))).toMatchObject({ ...NEWER, message });
   });

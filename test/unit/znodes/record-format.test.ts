@@ -48,7 +48,7 @@ describe('the format of an export', () => {
     };
     const record: TreeRecord = { path: '/a', data: Buffer.from('text'), acl: null, kind: 'ttl', ttlMs: 5, stat };
     expect(formatHeader(HEADER)).toBe(
-      '{"format":"zkd-znodes","version":1,"root":"/app","exportedAt":"2026-01-02T03:04:05.000Z","firstZxid":"0x10","ephemerals":false,"parents":[]}',
+      '{"format":"zkd-znodes","version":2,"root":"/app","exportedAt":"2026-01-02T03:04:05.000Z","firstZxid":"0x10","ephemerals":false,"parents":[]}',
     );
     expect(formatRecord(record)).toBe(
       '{"path":"/a","data":"text","acl":null,"kind":"ttl","ttlMs":5,"stat":{"czxid":"0x1","mzxid":"0x2","version":3,"aversion":0,"mtime":"2026-01-02T03:04:05.000Z","ephemeralOwner":null}}',
@@ -59,7 +59,7 @@ describe('the format of an export', () => {
 
   test('has the ancestors of the root in its header', () => {
     const line =
-      '{"format":"zkd-znodes","version":1,"root":"/a/b/c","exportedAt":"2026-01-02T03:04:05.000Z","firstZxid":"0x10","ephemerals":false,' +
+      '{"format":"zkd-znodes","version":2,"root":"/a/b/c","exportedAt":"2026-01-02T03:04:05.000Z","firstZxid":"0x10","ephemerals":false,' +
       '"parents":[{"path":"/a","acl":[{"scheme":"sasl","id":"ops","permissions":["read"]}],"nextSequence":7},{"path":"/a/b","acl":null,"nextSequence":0}]}';
     const acl = [{ scheme: 'sasl', id: 'ops', permissions: ['read'] }] as const;
     const parents = [
@@ -153,7 +153,12 @@ describe('an invalid file', () => {
     ['made a list by jq', `[\n  ${lines[0]}\n]\n`, /starts a list: use one document per line/],
     ['made a list in one line', `[${lines[0]},${lines[1]}]\n`, /starts a list: use one document per line/],
     ['of something else', '{"name":"x"}\n', /is not the header of a zkd export/],
-    ['of a later version', lines[0]?.replace('"version":1', '"version":2') ?? '', /format version 2; this zkd reads 1/],
+    [
+      'of a later version',
+      lines[0]?.replace('"version":2', '"version":3') ?? '',
+      /format version 3; this zkd reads 1 to 2/,
+    ],
+    ['without a version', lines[0]?.replace('"version":2,', '') ?? '', /format version undefined/],
     ['with two headers', `${lines[0] ?? ''}\n${lines[0] ?? ''}\n`, /has no/],
   ])('is rejected if it is a file %s', async (_, text, message) => {
     const failure = await failureOf(read(text));

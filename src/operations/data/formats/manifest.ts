@@ -13,8 +13,7 @@ import { newerFormatError, parseStoredObject } from '../../../runtime/stored-for
 import { findInvalidField } from './manifest-schema.js';
 
 export const MANIFEST_NAME = 'manifest.json';
-/** Only backups of secure ensembles get version 2, because an older zkd would restore them without TLS. */
-const FORMAT_VERSION = 2;
+const FORMAT_VERSION = 3;
 
 export interface BackupFile {
   /** The path in the archive, such as `data/version-2/snapshot.100000000`. */
@@ -108,11 +107,20 @@ export function describeSkippedCheck({ check, reason }: SkippedCheck): string {
   return `zkd has checked the files, but ${omission}: ${reason}`;
 }
 
+/**
+ * Returns the lowest version that describes a manifest. Version 2 has added secure ensembles, and version 3
+ * `external.requirements`. A zkd that does not know them would restore the data into an open ensemble.
+ */
+function chooseVersion({ external, settings }: Omit<BackupManifest, 'version'>): number {
+  if (external?.requirements) return 3;
+  return settings.secure ? 2 : 1;
+}
+
 /** Formats a manifest. It only names the secret settings, because an older zkd would use a reference as the value. */
 export function formatManifest(manifest: Omit<BackupManifest, 'version'>): Buffer {
   const { settings, omitted } = omitReferences(manifest.settings);
   const omittedSettings = [...(manifest.omittedSettings ?? []), ...omitted];
-  const version = settings.secure ? FORMAT_VERSION : 1;
+  const version = chooseVersion(manifest);
   const fields = { version, ...manifest, settings, ...(omittedSettings.length > 0 && { omittedSettings }) };
   return Buffer.from(`${JSON.stringify(fields, null, 2)}\n`);
 }

@@ -32,7 +32,7 @@ export interface TargetFile {
 /** The last file that a container has received. */
 export interface AppliedFile {
   readonly version: string;
-  /** The record's source may have another format, whose delivery has failed. Releases before 0.12.0 omit this. */
+  /** The record's source may have another format, whose delivery has failed. Versions 1 and 2 omit this. */
   readonly format?: string;
   /** The time of the delivery (ISO 8601, UTC). */
   readonly at: string;
@@ -57,8 +57,7 @@ export interface TargetRecord extends TargetFile, SourceRoots {
 export const appliedFormatOf = ({ applied, source }: TargetRecord): string => applied?.format ?? formatOf(source);
 
 export const TARGETS_PATH = '/zkd/config/targets';
-/** The latest version of the record format. Only a file from several prefixes needs it. */
-const FORMAT_VERSION = 2;
+const FORMAT_VERSION = 3;
 
 const CREATOR_ONLY_ACL: readonly AclEntry[] = [
   { scheme: 'auth', id: '', permissions: ['read', 'write', 'create', 'delete', 'admin'] },
@@ -90,11 +89,16 @@ export function writeRecord(
   return writeDocument(session, recordPath(record), toStored(record), { isNew, isSecret: record.isSecret });
 }
 
-/** Version 2 has no `source`, so that the first release, which ignores versions, does not misread the record. */
+/**
+ * Returns the record in the lowest version that describes it. Version 2 has added `mergedSource` for a file from
+ * several prefixes, and version 3 `applied.format`. A record with `mergedSource` has no `source`, so that the first
+ * release, which ignores versions, does not misread it.
+ */
 function toStored(record: TargetRecord): object {
   const { source, ...fields } = record;
   const isMerged = source.kind === 'keys' && typeof source.prefix !== 'string';
-  return isMerged ? { ...fields, mergedSource: source, version: 2 } : { ...record, version: 1 };
+  const stored = isMerged ? { ...fields, mergedSource: source, version: 2 } : { ...record, version: 1 };
+  return record.applied?.format === undefined ? stored : { ...stored, version: 3 };
 }
 
 /** Writes JSON about a delivered file. If the file is secret, only this session's user can read the znode. */

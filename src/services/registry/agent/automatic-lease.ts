@@ -9,6 +9,9 @@ import { joinPath, listChildNames, unlessMissing, type ZooKeeperSession } from '
 import { acquireLease, readHolder, waitForSuccessor, type LeaderLease, type LeaseDetails } from './leader-lease.js';
 import { readStoredRules } from './stored-rules.js';
 
+/** Version 2 of a lease has added `isAutomatic` and `startedAt`. Other leases have version 1, which has no number. */
+const LEASE_VERSION = 2;
+
 export const isAutomaticHolder = (details: LeaseDetails): boolean => details['isAutomatic'] === true;
 
 const supersededError = (cause: string): ZkdError =>
@@ -28,7 +31,7 @@ export async function acquireAutomaticLease(
   const onWait = (leader: string): never => {
     throw supersededError(`Another agent (${leader}) is running`);
   };
-  const options = { details: { ...details, isAutomatic: true }, isLeaving: isAutomaticHolder };
+  const options = { details: { ...details, isAutomatic: true, version: LEASE_VERSION }, isLeaving: isAutomaticHolder };
   const lease = await acquireLease(session, base, signal, onWait, options);
   const { isStored } = await readStoredRules(session, base);
   if (isStored) throw supersededError('Another agent has stored its rules');

@@ -17,10 +17,11 @@ import { parseConnectString, sharesServer, type ConnectTarget } from '../../../z
 
 /**
  * Label of containers created by `containers run`. Its value is a JSON object with a digest of each setting, which
- * shows which settings differ without revealing their values. The first format has no `version` key, because zkd treats
- * every key as a setting. Only formats from version 2 on have that key.
+ * shows which settings differ without revealing their values. Its only other key is `version`, which version 1 omits.
  */
 export const RUN_LABEL = APP_LABEL.run;
+/** The latest format version of {@link RUN_LABEL}. Only a container with `--config` needs version 2. */
+export const RUN_LABEL_VERSION = 2;
 
 /** The variable that contains the connection string in every app container. */
 export const CONNECT_VARIABLE = 'ZOOKEEPER_CONNECT';

@@ -70,8 +70,8 @@ export interface ZkdRecord {
   readonly unknown?: Readonly<Record<string, unknown>>;
 }
 
-/** Format version of the record's `zkd` field. */
-const VERSION = 1;
+/** The latest format version of the record's `zkd` field. Only the record of a worker needs version 2. */
+const VERSION = 2;
 
 /** The class that Spring Cloud Zookeeper casts payloads to. */
 const SPRING_CLASS = 'org.springframework.cloud.zookeeper.discovery.ZookeeperInstance';
@@ -114,7 +114,7 @@ export function formatRecord(record: ZkdRecord): string {
     engine,
     isAgentManaged = false,
   } = record;
-  const { unknown = { version: VERSION } } = record;
+  const { unknown = { version: 1 } } = record;
   const payload =
     record.payload === 'none'
       ? null
@@ -131,6 +131,7 @@ export function formatRecord(record: ZkdRecord): string {
     uriSpec: address === null ? null : uriSpecOf(address),
     zkd: {
       ...unknown,
+      ...(address === null && { version: 2 }),
       tags,
       metadata,
       weight,

@@ -147,10 +147,16 @@ export function appContainer(request: RunRequest, name: string): ContainerSpec {
       ...registryLabels(request),
       ...ownerLabels(request.owner ?? {}),
       [APP_LABEL.name]: baseNameOf(request),
-      [RUN_LABEL]: JSON.stringify(settingDigests(request)),
+      [RUN_LABEL]: formatRunLabel(request),
       [EXPLICIT_LABEL]: JSON.stringify(listExplicitNames({ ...container, env })),
     },
   };
+}
+
+/** Returns the value of the run label, in the lowest version that describes it. */
+function formatRunLabel(request: RunRequest): string {
+  const digests = settingDigests(request);
+  return JSON.stringify(CONFIG_KEY in digests ? { ...digests, version: 2 } : digests);
 }
 
 /** Returns the labels that the agent reads. */

@@ -7,7 +7,7 @@ import { newerFormatError, parseStoredObject } from '../../../runtime/stored-for
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { describeLostNetwork } from '../records/lost-network.js';
 import { belongsElsewhere } from '../records/container-owner.js';
-import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
+import { CONNECT_VARIABLE, RUN_LABEL, RUN_LABEL_VERSION } from '../records/ownership.js';
 import { digest } from '../../../runtime/digest.js';
 import type { NameObstacle } from './choose-names.js';
 import { baseNameOf, CONNECTION_KEY, containerNames, settingDigests, settingsOf, type RunRequest } from './run-plan.js';
@@ -86,19 +86,21 @@ export function conflictOf(
   const stored = parseStoredObject(labels[RUN_LABEL] ?? '');
   if (!stored) return [{ container: name, differs: null }];
   const known = settingsOf(request);
-  const unknown = Object.keys(stored).filter((key) => !(key in known));
-  const version = unknown.length === 0 ? 1 : (stored['version'] ?? 2);
+  const { version: storedVersion, ...digests } = stored;
+  const unknown = Object.keys(digests).filter((key) => !(key in known));
+  // Only a later version can have an unknown flag, whatever number the label has.
+  const version = unknown.length === 0 ? storedVersion : Math.max(Number(storedVersion ?? 1), RUN_LABEL_VERSION + 1);
   const newer = newerFormatError(
     `Label ${RUN_LABEL} of container "${name}"`,
-    { version, known: 1 },
+    { version, known: RUN_LABEL_VERSION },
     { container: name, unknown },
   );
   if (newer) throw newer;
   // What zkd derives from the connection string is not a setting, so compare with the container's own string.
   const connect = env[CONNECT_VARIABLE] ?? request.connect;
   const desired: Readonly<Record<string, unknown>> = settingDigests({ ...request, connect });
-  const keys = new Set([...Object.keys(desired), ...Object.keys(stored)]);
-  const differs = [...keys].filter((key) => key !== CONNECTION_KEY && desired[key] !== stored[key]);
+  const keys = new Set([...Object.keys(desired), ...Object.keys(digests)]);
+  const differs = [...keys].filter((key) => key !== CONNECTION_KEY && desired[key] !== digests[key]);
   return differs.length > 0 ? [{ container: name, differs }] : [];
 }
 

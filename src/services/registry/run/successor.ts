@@ -11,7 +11,7 @@ import {
 import { newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
 import { defaultNameOf } from '../records/fallback-names.js';
 import { METADATA_LABEL, SERVICE_LABEL } from '../records/labels.js';
-import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
+import { CONNECT_VARIABLE, RUN_LABEL, RUN_LABEL_VERSION } from '../records/ownership.js';
 import { readExplicitNames } from './explicit-names.js';
 import { withoutInherited } from './inherited-values.js';
 import { withoutProxies } from './proxies.js';
@@ -65,7 +65,7 @@ export async function describeSuccessor(engine: Engine, old: ContainerSummary, i
   const digests = parseStoredObject(old.labels[RUN_LABEL] ?? '') ?? {};
   const newer = newerFormatError(
     `Label ${RUN_LABEL} of container "${old.name}"`,
-    { version: digests['version'], known: 1 },
+    { version: digests['version'], known: RUN_LABEL_VERSION },
     { container: old.name },
   );
   if (newer) throw newer;

@@ -197,7 +197,7 @@ describe('a backup file', () => {
     const file = inFolder('newer.tar.gz');
     await world.backUp(file);
     const text = gunzipSync(await readFile(file));
-    text.write('"version": 3', text.indexOf('"version": 1'));
+    text.write('"version": 4', text.indexOf('"version": 1'));
     await writeFile(file, gzipSync(text));
     expect(await failureOf(readBackup(file))).toMatchObject({ code: 'refused', details: { reason: 'newer-format' } });
   });

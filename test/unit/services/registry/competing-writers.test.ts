@@ -157,7 +157,7 @@ describe('a drain', () => {
   });
 
   it('does not change the record that a newer zkd writes meanwhile', async () => {
-    const newer = formatRecord({ ...RECORD, unknown: { version: 2 } });
+    const newer = formatRecord({ ...RECORD, unknown: { version: 3 } });
     writeBefore('set', newer);
     expect(await failureOf(drain())).toMatchObject({ details: { reason: 'newer-format' } });
     expect(server.text(PATH)).toBe(newer);

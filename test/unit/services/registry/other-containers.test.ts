@@ -93,7 +93,7 @@ it('a replica of another ensemble is not surplus', async () => {
 });
 
 it('a replica of a newer zkd is neither compared nor replaced', async () => {
-  const replica = await startReplica('web-1', { [RUN_LABEL]: '{"version":2}' });
+  const replica = await startReplica('web-1', { [RUN_LABEL]: '{"version":3}' });
   const newer = { details: { reason: 'newer-format' } };
   expect(await failureOf(() => conflictOf(REQUEST, replica))).toMatchObject(newer);
   expect(await failureOf(describeSuccessor(world.engine, replica, 'web:1'))).toMatchObject(newer);
