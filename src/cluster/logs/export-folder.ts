@@ -86,7 +86,8 @@ export class ExportFolder {
   /** Writes the index file, which completes the export. */
   async finish(index: Readonly<Record<string, unknown>>): Promise<void> {
     const files = [...this.files, INDEX_FILE].sort();
-    await this.write(INDEX_FILE, `${JSON.stringify({ [INDEX_KEY]: 1, ...index, files }, null, 2)}\n`);
+    const version = files.some((name) => name.startsWith('containers/')) ? 2 : 1;
+    await this.write(INDEX_FILE, `${JSON.stringify({ [INDEX_KEY]: version, ...index, files }, null, 2)}\n`);
     this.files.sort();
   }
 

@@ -2,8 +2,9 @@
  * Samples of the formats that no folder in test/released has yet. They are literal, so that a change of a writer
  * together with its reader is noticed. Never change a sample.
  */
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { ExportFolder } from '../../../src/cluster/logs/export-folder.js';
 import type { ContainerDetails } from '../../../src/engine/index.js';
 import { parseManifest } from '../../../src/operations/data/formats/manifest.js';
 import { readDeclaration } from '../../../src/servers/sessions/declared-owner.js';
@@ -180,6 +181,19 @@ describe('an export', () => {
   it('is read in version 2', () => {
     const parent = { path: '/', acl: [{ scheme: 'sasl', id: 'ops', permissions: ['read'] }], nextSequence: 7 };
     expect(parseLine(EXPORT_HEADER, 1)).toMatchObject({ type: 'header', root: '/app', parents: [parent] });
+  });
+});
+
+describe('an export of logs', () => {
+  const pathOf = useFolder();
+
+  it('has version 2 with the log of a service, and can be replaced', async () => {
+    const folder = await ExportFolder.create(pathOf('logs'));
+    await folder.write('containers/web-1.txt', 'started\n');
+    await folder.finish({ cluster: 'zk' });
+    const index = JSON.parse(await readFile(pathOf('logs/export.json'), 'utf8'));
+    expect(index).toEqual({ zkdExport: 2, cluster: 'zk', files: ['containers/web-1.txt', 'export.json'] });
+    await expect(ExportFolder.check(folder.path)).resolves.toBeUndefined();
   });
 });
 
