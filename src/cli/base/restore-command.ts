@@ -3,7 +3,6 @@ import { hasCode, ZkdError } from '../../errors.js';
 import { inBatches } from '../../runtime/async/in-batches.js';
 import { formatActions } from '../../runtime/text/plural.js';
 import {
-  hasLowCounters,
   rehearse,
   type CounterReport,
   type RevertPlan,
@@ -18,6 +17,7 @@ import type { RestoreArguments } from '../render/undo/undo.js';
 import { describeRaisedVersions, versionWarnings } from '../render/undo/versions.js';
 import { describeParent, listPaths, renderDifference } from '../render/znode/znode.js';
 import { rejectionOf } from '../shared/review-risks.js';
+import { listRestoreShortfalls } from '../shared/shortfalls.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from './write-tree-command.js';
 
@@ -107,8 +107,7 @@ export abstract class RestoreCommand extends WriteTreeCommand {
       preview,
       apply: count === 0 ? preview : apply,
     });
-    if (hasLowCounters(outcome.counters)) this.reportShortfall('A sequence counter is still too low');
-    if (versions.overLimit + versions.failed > 0) this.reportShortfall('A version is still too low');
+    for (const reason of listRestoreShortfalls(outcome.counters, versions)) this.reportShortfall(reason);
     return { ...outcome, versions, followUps: await renderFollowUps() };
   }
 

@@ -12,9 +12,10 @@ import {
 } from '../../znodes/index.js';
 import { setExitCode } from '../exit-code.js';
 import type { WriteSettings } from '../flags/znode/write-tree.js';
-import { counterWarnings, describeRaisedCounters, REUSED_NUMBERS } from '../render/znode/counters.js';
+import { counterWarnings, describeRaisedCounters } from '../render/znode/counters.js';
 import { describeParent, describeUnfinished, listPaths } from '../render/znode/znode.js';
 import { reviewPlan } from '../shared/review-risks.js';
+import { findWriteShortfall } from '../shared/shortfalls.js';
 import { showNodeProgress } from '../terminal/node-progress.js';
 import { SessionCommand } from './session-command.js';
 
@@ -56,8 +57,9 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     });
     if (result.kept > 0)
       this.output.printInfo('Existing nodes that differ were not changed; use --mode overwrite to overwrite them');
-    if (result.counters.lowWithSequentialChildren > 0 && !this.isDryRun) {
-      this.output.printError(REUSED_NUMBERS);
+    const shortfall = findWriteShortfall(result.counters);
+    if (shortfall && !this.isDryRun) {
+      this.output.printError(shortfall);
       setExitCode('partial');
     }
     return result;

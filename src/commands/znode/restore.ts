@@ -41,6 +41,7 @@ import {
   type ChangeDocument,
 } from '../../cli/render/undo/undo-change.js';
 import { undoCommand, type RestoreArguments } from '../../cli/render/undo/undo.js';
+import { findUndoShortfall } from '../../cli/shared/shortfalls.js';
 import { formatNodeCount, showNodeProgress } from '../../cli/terminal/node-progress.js';
 import { findEnsembleWithFiles, findNamedEnsemble, findServingEnsemble } from '../../cli/target/find-ensemble.js';
 import { liveOrigin, readLiveOwners } from '../../cli/target/live-origin.js';
@@ -217,7 +218,8 @@ Ephemeral znodes are not restored. Run the steps that it prints for Kafka, Solr 
     );
     const { counters, versions } = outcome;
     const neededLimit = Math.max(counters.neededLimit, versions.neededLimit);
-    if (plan.past.lostCount > 0) this.reportShortfall('The files do not contain all deleted znodes');
+    const shortfall = findUndoShortfall(plan);
+    if (shortfall) this.reportShortfall(shortfall);
     if (counters.overLimit + versions.overLimit > 0)
       this.output.suggestNext(undoCommand(request, zxid, '--counter-limit', String(neededLimit)));
     else if (plan.later.consumedCount > 0)

@@ -1,4 +1,5 @@
 /** Plans the copy of a tree to a new path. The plan holds the data, so that exactly what was shown is written. */
+import { findWriteShortfall } from '../../cli/shared/shortfalls.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -6,7 +7,7 @@ import { absolutePath, checkCopyRoots, planCopy, planRevert, Scratch } from '../
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
 import { explainOverride, rejectRisks } from './risks.js';
-import { rehearsePlan, writePlan } from './write-plan.js';
+import { concludeWrite, rehearsePlan, writePlan } from './write-plan.js';
 
 function unreadableError(path: string, part: string): ZkdError {
   return new ZkdError('denied', `Nothing can be copied: access control denies reading ${part} of znode "${path}"`, {
@@ -46,7 +47,9 @@ export async function planTreeCopy(from: string, to: string, context: PlanContex
     command,
     findRisks: copy.findRisks,
     async apply() {
-      return `Copied to ${to}: ${formatNodeCount(await writePlan(plan, 'created', context))}`;
+      const written = await writePlan(plan, 'created', context);
+      const summary = `Copied to ${to}: ${formatNodeCount(written.count)}`;
+      return concludeWrite(summary, [findWriteShortfall(written.counters)]);
     },
   };
 }

@@ -1,5 +1,6 @@
 /** Plans to create the znodes of an export that are missing at a path. */
 import { counterWarnings } from '../../cli/render/znode/counters.js';
+import { findWriteShortfall } from '../../cli/shared/shortfalls.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
 import { formatCount } from '../../runtime/text/plural.js';
@@ -9,7 +10,7 @@ import { checkFileSize, checkUnpackedSize, type ChosenFile } from './chosen-file
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
 import { explainOverride, USE_COMMAND, warnOfRisks } from './risks.js';
-import { writePlan } from './write-plan.js';
+import { concludeWrite, writePlan } from './write-plan.js';
 
 const NOT_IMPORTED = 'The file cannot be imported.';
 
@@ -42,6 +43,14 @@ function warnOfUnfinished({ counts: { changed } }: MissingImportPlan, { warn }: 
   warn(`${subject} unfinished, as after an interrupted import. Only the command below finishes such znodes`);
 }
 
+/** Returns the shortfall that the preview has predicted, unless somebody has raised the counters since. */
+async function recheckCounters(plan: MissingImportPlan, { signal, warn }: PlanContext): Promise<string | undefined> {
+  if (!findWriteShortfall(plan.counts.counters)) return undefined;
+  const { counters = plan.counts.counters } = await rehearse(plan.wholeFile, { signal });
+  for (const warning of counterWarnings(counters, USE_COMMAND)) warn(warning);
+  return findWriteShortfall(counters);
+}
+
 export async function planFileImport(path: string, file: ChosenFile, context: PlanContext): Promise<Plan> {
   const { session, signal, defer, warn } = context;
   const command = cmd`zkd znode import ${file.name} ${path}`;
@@ -72,8 +81,10 @@ export async function planFileImport(path: string, file: ChosenFile, context: Pl
     async apply() {
       warnOfUnfinished(plan, context);
       const written = await writePlan(plan, 'created', context);
-      if (written < count) warn(`Another client has created ${formatNodeCount(count - written)} since the preview`);
-      return `Imported to ${path}: ${formatNodeCount(written)}`;
+      const skippedCount = count - written.count;
+      if (skippedCount > 0) warn(`Another client has created ${formatNodeCount(skippedCount)} since the preview`);
+      const shortfalls = [findWriteShortfall(written.counters), await recheckCounters(plan, context)];
+      return concludeWrite(`Imported to ${path}: ${formatNodeCount(written.count)}`, shortfalls);
     },
   };
 }

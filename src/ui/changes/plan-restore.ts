@@ -5,6 +5,7 @@ import { describeRaisedCounters } from '../../cli/render/znode/counters.js';
 import { describeExceptions, listUndoWarnings } from '../../cli/render/undo/undo-plan.js';
 import { describeStarts, undoCommand } from '../../cli/render/undo/undo.js';
 import { describeRaisedVersions, versionWarnings } from '../../cli/render/undo/versions.js';
+import { findUndoShortfall, listRestoreShortfalls } from '../../cli/shared/shortfalls.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { invalidValue } from '../../errors.js';
 import { absolutePath } from '../../znodes/index.js';
@@ -12,7 +13,7 @@ import { describeFiles } from '../data-files.js';
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
 import { USE_COMMAND } from './risks.js';
-import { rehearsePlan, warnOfFollowUps, writePlan } from './write-plan.js';
+import { concludeWrite, rehearsePlan, warnOfFollowUps, writePlan } from './write-plan.js';
 
 const UNCLEAR_START = 'The start of this deletion is unclear, and the plan uses the most likely one. For the others:';
 
@@ -57,7 +58,8 @@ export async function planRestore(path: string, id: string, context: PlanContext
     async apply() {
       const written = await writePlan(plan, 'all', context);
       warnOfFollowUps(await plan.listFollowUps(), context);
-      return `Restored ${formatNodeCount(written)}`;
+      const shortfalls = [...listRestoreShortfalls(written.counters, written.versions), findUndoShortfall(plan)];
+      return concludeWrite(`Restored ${formatNodeCount(written.count)}`, shortfalls);
     },
   };
 }

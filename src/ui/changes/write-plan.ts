@@ -1,5 +1,5 @@
-/** Rehearses and applies the plan of a copy or a restore. */
-import { counterWarnings, REUSED_NUMBERS } from '../../cli/render/znode/counters.js';
+/** Rehearses and applies the plan of a copy, an import or a restore. */
+import { counterWarnings } from '../../cli/render/znode/counters.js';
 import { versionWarnings } from '../../cli/render/undo/versions.js';
 import { describeUnfinished } from '../../cli/render/znode/znode.js';
 import { ZkdError } from '../../errors.js';
@@ -25,24 +25,37 @@ export function warnOfFollowUps(followUps: readonly Suggestion[], { ui, warn }: 
   if (followUps.length > 0) warn(ui.renderSuggestions(followUps).join('\n'));
 }
 
-/** Writes the znodes that are still as they were planned, and returns their number. */
+interface WrittenPlan {
+  readonly count: number;
+  readonly counters: CounterReport;
+  readonly versions: VersionReport;
+}
+
+/** Writes the znodes that are still as they were planned. */
 export async function writePlan(
   plan: RevertPlan,
   counters: 'created' | 'all',
   { signal, onProgress, warn }: PlanContext,
-): Promise<number> {
+): Promise<WrittenPlan> {
   let written = 0;
+  let versions = plan.previewVersions();
   const onNode = (): void => {
     written += 1;
     onProgress(written);
   };
   const onVersions = (report: VersionReport): void => {
+    versions = report;
     for (const warning of versionWarnings(report, USE_COMMAND)) warn(warning);
   };
   const onUnfinished = (paths: readonly string[]): void => warn(describeUnfinished(paths, 'Run the command below'));
   const result = await plan.write({ counters, signal, onNode, onVersions, onUnfinished });
   for (const warning of counterWarnings(result.counters, USE_COMMAND)) warn(warning);
-  if (counters === 'created' && result.counters.lowWithSequentialChildren > 0)
-    throw new ZkdError('partial', REUSED_NUMBERS);
-  return result.created + result.changed + result.parents.length;
+  return { count: result.created + result.changed + result.parents.length, counters: result.counters, versions };
+}
+
+/** Returns the summary of a write. If the write has a shortfall, throws `partial` with the summary and the reasons. */
+export function concludeWrite(summary: string, shortfalls: readonly (string | undefined)[]): string {
+  const reasons = new Set(shortfalls.filter((reason) => reason !== undefined));
+  if (reasons.size > 0) throw new ZkdError('partial', [summary, ...reasons].join('. '));
+  return summary;
 }

@@ -7,6 +7,7 @@ import { absolutePath } from '../tree/tree-path.js';
 import type { ComparedNode, PastTree } from './compare-past.js';
 import { planImport } from './import.js';
 import type { MissingParent } from './parents.js';
+import type { TreeWritePlan } from './plan-write.js';
 import type { TreeRecord } from './record-format.js';
 import { planWrites, type PlanOptions, type RevertPlan } from './revert-plan.js';
 import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
@@ -16,6 +17,8 @@ export interface MissingImportPlan extends RevertPlan {
   readonly source: string;
   /** What `planImport` would do with the same file. `changed` counts the znodes that an interrupted run has left. */
   readonly counts: WriteTreeResult;
+  /** The plan of `planImport`. Only its dry run compares the counters of the parents that exist already. */
+  readonly wholeFile: TreeWritePlan;
 }
 
 const CHUNK_BYTES = 64 * KIB;
@@ -84,5 +87,5 @@ export async function planMissingImport(
     const others = (await plan.findRisks()).filter((risk) => risk.kind !== 'exposure' && !('danger' in risk));
     return [...(await imported.findRisks()), ...others];
   };
-  return { ...plan, source, counts, findRisks };
+  return { ...plan, source, counts, wholeFile: imported, findRisks };
 }

@@ -2,6 +2,7 @@
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import type { Risk } from '../tree/risk.js';
 import type { CounterReport } from './counters.js';
+import type { TreeWritePlan } from './plan-write.js';
 import type { RevertPlan } from './revert-plan.js';
 import type { WriteTreeOptions } from './write-tree-options.js';
 
@@ -12,7 +13,7 @@ export interface Rehearsal {
 
 /** A failure of some znodes is only a risk, because the others can still be written. */
 export async function rehearse(
-  { write }: RevertPlan,
+  { write }: RevertPlan | TreeWritePlan,
   options: Pick<WriteTreeOptions, 'counters' | 'counterLimit' | 'signal'>,
 ): Promise<Rehearsal> {
   try {

@@ -209,6 +209,27 @@ describe('an import', () => {
     expect(warnings).toContainEqual(expect.stringMatching(/already used below "\/copy".*below with --keep-counters/));
   });
 
+  it.each([
+    { child: 'item-0000000002', code: 'partial' },
+    { child: 'item', code: undefined },
+  ])('with a low counter at the existing parent of $child has the problem $code', async ({ child, code }) => {
+    for (const path of [`/app/${child}`, '/app/gone', '/copy']) world.server.put(path);
+    await world.session.delete('/app/gone');
+    const shown = await preview('import', '/copy', await exportOf('/app'));
+    expect(shown.warnings.join()).toContain('already used below "/copy"');
+    const { problem, summary } = await apply(shown);
+    expect(problem?.code).toBe(code);
+    expect(summary ?? problem?.message).toContain('Imported to /copy: 3 znodes');
+  });
+
+  it('succeeds if the counter of an existing parent was raised after the preview', async () => {
+    for (const path of ['/app/item-0000000002', '/app/gone', '/copy']) world.server.put(path);
+    await world.session.delete('/app/gone');
+    const shown = await preview('import', '/copy', await exportOf('/app'));
+    world.server.put('/copy/other');
+    expect(await apply(shown)).toMatchObject({ problem: null, warnings: [] });
+  });
+
   it('does not reveal whether the file has the same data as a hidden znode', async () => {
     await world.session.setAcl('/app', CLOSED);
     const file = await exportOf('/app/a');

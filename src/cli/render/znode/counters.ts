@@ -5,8 +5,6 @@ import { cmd } from '../../../runtime/text/suggestion.js';
 
 const MAX_LISTED_COUNTERS = 3;
 
-export const REUSED_NUMBERS = 'The sequence counter of a parent with sequential children is still too low';
-
 export const describeCost = (bytes: number): string => `about ${formatSize(bytes)} of transaction logs on each server`;
 
 export function describeRaisedCounters(report: CounterReport, verb: 'Would raise' | 'Will raise' | 'Raised'): string[] {
