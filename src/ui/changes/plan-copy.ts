@@ -3,7 +3,7 @@ import { findWriteShortfall } from '../../cli/shared/shortfalls.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { absolutePath, checkCopyRoots, planCopy, planRevert, Scratch } from '../../znodes/index.js';
+import { absolutePath, checkCopyRoots, planCopy, planRevert, readStat, Scratch } from '../../znodes/index.js';
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
 import { explainOverride, rejectRisks } from './risks.js';
@@ -15,13 +15,24 @@ function unreadableError(path: string, part: string): ZkdError {
   });
 }
 
+/** Rejects without the command that is suggested for other existing targets, because it can add nothing here. */
+async function rejectEphemeralTarget(path: string, { session }: PlanContext): Promise<void> {
+  const stat = await readStat(session, path);
+  if (stat === 'denied' || stat?.kind !== 'ephemeral') return;
+  throw new ZkdError('conflict', `Nothing can be copied: "${path}" is ephemeral and cannot have children`, {
+    suggestions: [cmd`zkd znode stat ${path}`],
+  });
+}
+
 export async function planTreeCopy(from: string, to: string, context: PlanContext): Promise<Plan> {
   const { session, signal, defer } = context;
   const command = cmd`zkd znode cp ${from} ${to}`;
   const source = { session, path: from };
   const target = { session, path: to };
   // Reject early, because reading the tree may take long.
-  rejectRisks(await checkCopyRoots(source, target, { mode: 'create' }), { command }, context);
+  const rootRisks = await checkCopyRoots(source, target, { mode: 'create' });
+  await rejectEphemeralTarget(to, context);
+  rejectRisks(rootRisks, { command }, context);
   const scratch = new Scratch();
   defer(() => scratch.close());
   const copy = await planCopy(source, target, { mode: 'create', scratch, signal }).catch((error: unknown) => {

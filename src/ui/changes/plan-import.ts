@@ -19,8 +19,9 @@ function explainFailure(error: unknown, command: Advice): unknown {
   if (!(error instanceof ZkdError)) return error;
   if (hasReason(error, 'invalid-export')) return error.with({ message: `${NOT_IMPORTED} ${error.message}` });
   if (!hasCode(error, 'partial')) return explainOverride(error, { command });
+  const hasOthers = error.details['created'] !== 0;
   return new ZkdError('refused', `${NOT_IMPORTED} ${messageOf(error.cause)}`, {
-    suggestions: ['To import the other znodes, use the command:', command],
+    suggestions: hasOthers ? ['To import the other znodes, use the command:', command] : [],
   });
 }
 

@@ -1,6 +1,7 @@
 /** The changes that the web UI previews and applies, on an in-memory ZooKeeper. */
 import { randomUUID } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import type { ZkdError } from '../../../src/errors.js';
 import type { Suggestion } from '../../../src/runtime/text/suggestion.js';
 import type { ChangeRequest, AppliedChange, Preview } from '../../../src/ui/changes/plan.js';
 import type { UiContext } from '../../../src/ui/context.js';
@@ -157,6 +158,17 @@ describe('a recursive delete', () => {
 });
 
 describe('a copy', () => {
+  it.each([
+    { mode: 'persistent', command: 'zkd znode cp /app /copy' },
+    { mode: 'ephemeral', command: 'zkd znode stat /copy' },
+  ] as const)('to an existing $mode znode suggests only $command', async ({ mode, command }) => {
+    await world.session.create('/copy', Buffer.alloc(0), { mode });
+    const error: unknown = await preview({ kind: 'copy', path: '/app', to: '/copy' }).catch((cause: unknown) => cause);
+    expect(error).toMatchObject({ code: 'conflict' });
+    const suggestions = (error as ZkdError).suggestions.map(String);
+    expect(suggestions.filter((text) => text.startsWith('zkd'))).toEqual([command]);
+  });
+
   it('writes the tree that was shown, and keeps a znode that was created meanwhile', async () => {
     const shown = await preview({ kind: 'copy', path: '/app', to: '/copy' });
     world.server.put('/app/later');

@@ -230,6 +230,17 @@ describe('an import', () => {
     expect(await apply(shown)).toMatchObject({ problem: null, warnings: [] });
   });
 
+  it.each([
+    { target: '/copy/a', source: '/app/a', suggestsCommand: false },
+    { target: '/copy', source: '/app', suggestsCommand: true },
+  ])('to $target suggests the command only if it can create a znode', async ({ target, source, suggestsCommand }) => {
+    for (const path of ['/app/a/child', '/copy']) world.server.put(path);
+    await world.session.create('/copy/a', Buffer.alloc(0), { mode: 'ephemeral' });
+    const error: unknown = await preview('import', target, await exportOf(source)).catch((thrown: unknown) => thrown);
+    expect(error).toMatchObject({ code: 'refused', message: expect.stringContaining('is ephemeral') as string });
+    expect(String((error as ZkdError).suggestions).includes('zkd znode import')).toBe(suggestsCommand);
+  });
+
   it('does not reveal whether the file has the same data as a hidden znode', async () => {
     await world.session.setAcl('/app', CLOSED);
     const file = await exportOf('/app/a');
