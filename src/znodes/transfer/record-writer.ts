@@ -2,7 +2,7 @@
  * Writes the records of a tree one at a time. It remembers the nodes that failed, so that their children are skipped.
  */
 import { hasReason } from '../../errors.js';
-import { isWorldReadable, KEEPER_ROOT, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isWorldReadable, KEEPER_ROOT, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { checkAncestor } from '../tree/ephemeral-ancestor.js';
 import { concernsNodeOnly, type Failures } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
@@ -29,12 +29,15 @@ interface RecordContext {
   readonly count: (path: string, action: NodeAction) => void;
 }
 
+type CheckedParent = Pick<Branch, 'path' | 'stat'>;
+
 export class RecordWriter {
   /** Whether the last written node already existed. If so, the next one probably exists, too. */
   didLastNodeExist = false;
   readonly #context: RecordContext;
   readonly #options: WriteTreeOptions;
   readonly #blocked = new Set<string>();
+  #lastUnlistedParent: CheckedParent | undefined;
 
   constructor(context: RecordContext, options: WriteTreeOptions) {
     this.#context = context;
@@ -66,6 +69,7 @@ export class RecordWriter {
       if (!data || !acl || !kind) throw unreadableSourceError(path, { data, kind });
       if (dryRun && planned === null) {
         // The plan has just found that the node is missing.
+        await this.#checkParent(branch);
         count(path, 'created');
         return { outcome: 'created', exists: true };
       }
@@ -106,10 +110,18 @@ export class RecordWriter {
 
   /** Rejects with `conflict` if a znode would be created below an ephemeral one. Siblings share one request. */
   async #checkParent({ path, parent }: Branch): Promise<void> {
-    if (!parent || parent.outcome === 'created') return;
-    const { session } = this.#context;
-    parent.stat ??= readStat(session, parent.path);
-    checkAncestor(path, parent.path, await parent.stat);
+    const checked = parent ?? this.#findUnlistedParent(path);
+    if (!checked || parent?.outcome === 'created') return;
+    checked.stat ??= readStat(this.#context.session, checked.path);
+    checkAncestor(path, checked.path, await checked.stat);
+  }
+
+  /** Returns the parent that a plan has omitted, because it needs no change. An import omits none. */
+  #findUnlistedParent(path: string): CheckedParent | undefined {
+    const parent = parentPath(path);
+    if (!this.#options.plan || parent === null) return undefined;
+    if (this.#lastUnlistedParent?.path !== parent) this.#lastUnlistedParent = { path: parent, stat: undefined };
+    return this.#lastUnlistedParent;
   }
 
   /**

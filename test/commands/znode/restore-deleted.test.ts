@@ -78,6 +78,18 @@ describe('znode restore --deleted', () => {
     expect(tree.pathsIn('/app/a')).toHaveLength(4);
   });
 
+  it.each([
+    ['/app', 9],
+    ['/app/a', 9],
+    ['/app/a/b', 4],
+  ])('of %s fails below a parent that has become ephemeral, also in a dry run', async (path, exitCode) => {
+    const tree = createTree('/app/a/b/c', '/app/a/d');
+    const zxid = tree.remove('/app/a');
+    await tree.putEphemeral('/app/a', 'new');
+    for (const flag of ['--yes', '--dry-run'])
+      expect(await tree.restore(`${path} --deleted --before ${zxid} ${flag}`), flag).toMatchObject({ exitCode });
+  });
+
   it('ends the deletion at a pause of more than a minute', async () => {
     const tree = createTree('/app/a', '/app/b', '/app/c');
     const zxid = tree.remove('/app/a');
