@@ -62,6 +62,11 @@ export function parentPath(path: string): string | null {
   return path.slice(0, path.lastIndexOf('/')) || '/';
 }
 
+/** Whether the path is the root or below it. */
+export function isWithin(root: string, path: string): boolean {
+  return path === root || root === '/' || path.startsWith(`${root}/`);
+}
+
 /** Returns the last segment of a path, which is empty for the root. */
 export function nodeName(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);

@@ -2,7 +2,9 @@
  * Functions for paths in a tree: relative paths ("/" is the root of the tree), tree order, and ZooKeeper's own nodes.
  * Pure.
  */
-import { joinPath, KEEPER_ROOT, parentPath } from '../../zookeeper/index.js';
+import { isWithin, joinPath, KEEPER_ROOT, parentPath } from '../../zookeeper/index.js';
+
+export { isWithin };
 
 /** Returns a path within the tree relative to its root. For example, `/app/a` relative to `/app` is `/a`. */
 export function relativePath(root: string, path: string): string {
@@ -13,11 +15,6 @@ export function relativePath(root: string, path: string): string {
 /** Returns the absolute path for a result of {@link relativePath}. */
 export function absolutePath(root: string, relative: string): string {
   return joinPath(root, relative);
-}
-
-/** Whether the path is the root or below it. */
-export function isWithin(root: string, path: string): boolean {
-  return path === root || root === '/' || path.startsWith(`${root}/`);
 }
 
 /** Returns the deepest path that both paths are within. */

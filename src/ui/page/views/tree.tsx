@@ -2,7 +2,7 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { escapeLine } from '../../../runtime/text/encode-text.js';
 import { urlDecodeName } from '../../../runtime/text/url-decode.js';
-import { joinPath, nodeName, parentPath } from '../../../zookeeper/paths.js';
+import { isWithin, joinPath, nodeName, parentPath } from '../../../zookeeper/paths.js';
 import type { DataOf } from '../../protocol.js';
 import { goTo, replaceAddress } from '../address.js';
 import { FeedStatus } from '../components.js';
@@ -13,7 +13,7 @@ const ROW_HEIGHT_PX = 26;
 /** Rows are rendered and loaded in blocks of this size, so that not every scroll step queries the server. */
 const BLOCK_ROWS = 20;
 
-export function ancestorsOf(path: string): string[] {
+function ancestorsOf(path: string): string[] {
   const parent = parentPath(path);
   return parent === null ? [] : [...ancestorsOf(parent), parent];
 }
@@ -117,7 +117,7 @@ function useOpenPaths(selected: string) {
   const [open, setOpen] = useState<readonly string[]>(['/', selected]);
   useLayoutEffect(() => setOpen((before) => [...new Set([...before, ...ancestorsOf(selected)])]), [selected]);
   const toggle = (path: string): void => {
-    const isOutsideSubtree = (openPath: string): boolean => openPath !== path && !ancestorsOf(openPath).includes(path);
+    const isOutsideSubtree = (openPath: string): boolean => !isWithin(path, openPath);
     setOpen(open.includes(path) ? open.filter(isOutsideSubtree) : [...open, path]);
   };
   return { open, toggle };

@@ -1,7 +1,7 @@
 /** The card with the wait graph. The graph of a subtree includes its deadlocks with locks elsewhere. */
 import type { Contender, LockState } from '../../../services/recipes/index.js';
+import { isWithin } from '../../../zookeeper/paths.js';
 import { Card } from '../components.js';
-import { ancestorsOf } from './tree.js';
 import { foundIn, SearchOutcome, useTreeSearch, type TreeSearchState } from './tree-search.js';
 import { WaitGraph, type Locks } from './wait-graph.js';
 
@@ -9,7 +9,7 @@ const contendersOf = ({ holders, waiters }: LockState): Contender[] => [...holde
 
 /** Adds the deadlocks of the whole tree that lead out of the subtree. Returns undefined if there are none. */
 function addOuterDeadlocks(root: string, subtree: Locks, tree: Locks): Locks | undefined {
-  const isInner = ({ path }: LockState): boolean => [...ancestorsOf(path), path].includes(root);
+  const isInner = ({ path }: LockState): boolean => isWithin(root, path);
   const innerLocks = tree.locks.filter(isInner);
   const outerLocks = tree.locks.filter((lock) => !isInner(lock));
   const contenders = subtree.locks.flatMap(contendersOf);
