@@ -5,16 +5,11 @@ import { request, type IncomingMessage } from 'node:http';
 import type { Page } from 'playwright-core';
 import { beforeAll, expect, it } from 'vitest';
 import { createNode } from '../../src/znodes/index.js';
-import {
-  queryServer,
-  openSession,
-  parseAcl,
-  parseConnectString,
-  type ZooKeeperSession,
-} from '../../src/zookeeper/index.js';
+import { queryServer, parseAcl, parseConnectString, type ZooKeeperSession } from '../../src/zookeeper/index.js';
 import { examplesOf, withNames } from '../support/scenarios/help-examples.js';
 import { succeed, useEnsembles, type Cluster } from '../support/scenario.js';
-import { dropNext, launchBrowser, load, openUi, see, startUi } from '../support/web-ui.js';
+import { dropNext, load, openUi, see, startUi } from '../support/web-ui.js';
+import { connectTo, shareWithBrowser } from '../support/web-ui-ensemble.js';
 
 const ensembles = useEnsembles();
 const CREDENTIAL = 'ops:example';
@@ -23,17 +18,13 @@ let cluster: Cluster;
 let session: ZooKeeperSession;
 
 async function connect(): Promise<ZooKeeperSession> {
-  const opened = await openSession({
-    servers: parseConnectString(cluster.connect).servers,
-    auth: [{ scheme: 'digest', credential: CREDENTIAL }],
-  });
+  const opened = await connectTo(cluster, CREDENTIAL);
   ensembles.defer(() => opened.close());
   return opened;
 }
 
 beforeAll(async () => {
-  [{ cluster }] = await Promise.all([ensembles.share(3), launchBrowser()]);
-  session = await connect();
+  ({ cluster, session } = await shareWithBrowser(ensembles, { size: 3, credential: CREDENTIAL }));
 });
 
 const argumentsOf = (example: string): string[] =>

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { readFile } from 'node:fs/promises';
 import type Axe from 'axe-core';
-import { chromium, type Browser, type Page, type Request } from 'playwright-core';
+import { chromium, type Browser, type Locator, type Page, type Request } from 'playwright-core';
 import { expect, onTestFinished } from 'vitest';
 import { startZkd } from './zkd.js';
 
@@ -72,12 +72,40 @@ export async function openUi(args: readonly string[], view: string, env: Environ
   return page;
 }
 
+/** Opens a view that gets these updates instead of those of zkd. */
+export async function openWithUpdates(cluster: string, view: string, updates: readonly object[]): Promise<Page> {
+  const [url, page] = await Promise.all([startUi(['ui'], { ZKD_CLUSTER: cluster }), openTab()]);
+  const greeting = { tab: 'tab', name: 'zk', target: '', isManaged: false, mayWrite: false, isProtected: false };
+  await page.addInitScript(`
+    let stream;
+    const send = (message) => stream.enqueue(new TextEncoder().encode(JSON.stringify(message) + '\\n'));
+    const start = (controller) => {
+      stream = controller;
+      send(${JSON.stringify(greeting)});
+      setInterval(() => send({ key: 'heartbeat' }), 1000);
+    };
+    window.fetch = async (url) => {
+      if (url.endsWith('/tab')) return new Response(new ReadableStream({ start }));
+      ${JSON.stringify(updates)}.forEach(send);
+      return new Response('{}');
+    };`);
+  await load(page, url.href);
+  await showView(page, view);
+  return page;
+}
+
 /** Waits until the visible text of the tab matches. */
 export const see = (page: Page, text: string | RegExp): Promise<void> =>
   expect.poll(() => page.innerText('body'), { timeout: 60_000, interval: 100 }).toMatch(text);
 
 export const press = (page: Page, name: string): Promise<void> =>
   page.getByRole('button', { name, exact: true }).click();
+
+export const pressInDialog = (page: Page, name: string): Promise<void> =>
+  page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
+
+export const cardOf = (page: Page, title: string): Locator =>
+  page.locator('.card', { has: page.getByRole('heading', { name: title, exact: true }) });
 
 /** Acts as if the user had left the tab, or returned to it. */
 export async function setHidden(page: Page, value: boolean): Promise<void> {

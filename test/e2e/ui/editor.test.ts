@@ -5,9 +5,9 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import type { Locator, Page } from 'playwright-core';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { createNode } from '../../../src/znodes/index.js';
-import { openSession, parseAcl, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { useEnsembles } from '../../support/scenario.js';
+import { useEnsembles, type Cluster } from '../../support/scenario.js';
 import {
   expectAccessible,
   load,
@@ -19,21 +19,20 @@ import {
   showView,
   startUi,
 } from '../../support/web-ui.js';
+import { shareWithBrowser } from '../../support/web-ui-ensemble.js';
 import { startZkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 const CREDENTIAL = 'editor:example';
 const ENV = { ZKD_AUTH: `digest:${CREDENTIAL}` };
 const MARKUP = '<img src=x onerror=alert(1)>';
+let cluster: Cluster;
 let uiArgs: string[];
 let session: ZooKeeperSession;
 
 beforeAll(async () => {
-  const { cluster } = await ensembles.share(1);
+  ({ cluster, session } = await shareWithBrowser(ensembles, { credential: CREDENTIAL }));
   uiArgs = ['ui', '--no-open', '--write', '--connect', cluster.connect];
-  const { servers } = parseConnectString(cluster.connect);
-  session = await openSession({ servers, auth: [{ scheme: 'digest', credential: CREDENTIAL }] });
-  ensembles.defer(() => session.close());
 });
 
 const put = (path: string, data: string | Buffer) =>

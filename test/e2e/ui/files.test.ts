@@ -10,9 +10,10 @@ import type { Download, Page } from 'playwright-core';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { MAX_FILE_BYTES } from '../../../src/ui/files.js';
 import { createNode } from '../../../src/znodes/index.js';
-import { openSession, parseAcl, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
-import { expectAccessible, openUi, press, see, showView, startUi } from '../../support/web-ui.js';
+import { expectAccessible, openUi, press, pressInDialog, see, showView, startUi } from '../../support/web-ui.js';
+import { shareWithBrowser } from '../../support/web-ui-ensemble.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -22,10 +23,7 @@ let cluster: Cluster;
 let session: ZooKeeperSession;
 
 beforeAll(async () => {
-  ({ cluster } = await ensembles.share(1));
-  const { servers } = parseConnectString(cluster.connect);
-  session = await openSession({ servers, auth: [{ scheme: 'digest', credential: CREDENTIAL }] });
-  ensembles.defer(() => session.close());
+  ({ cluster, session } = await shareWithBrowser(ensembles, { credential: CREDENTIAL }));
 });
 
 const put = (path: string, data: Buffer | string, acl = 'world:anyone:cdrwa') =>
@@ -33,9 +31,6 @@ const put = (path: string, data: Buffer | string, acl = 'world:anyone:cdrwa') =>
 
 const open = (path: string, ...flags: string[]): Promise<Page> =>
   openUi(['ui', '--cluster', cluster.name, ...flags], `znodes?path=${path}`, { ZKD_AUTH: `digest:${CREDENTIAL}` });
-
-const inDialog = (page: Page, name: string): Promise<void> =>
-  page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
 
 async function save(page: Page, button: string): Promise<{ name: string; path: string; buffer: Buffer }> {
   const [download] = await Promise.all([page.waitForEvent('download'), press(page, button)]);
@@ -74,7 +69,7 @@ it('exports a tree, and imports it elsewhere without a difference', async () => 
   await press(page, 'Preview');
   await see(page, /Create 8 znodes[^]*zkd znode import shop.jsonl \/elsewhere\/shop --cluster/);
   expect(await session.exists('/elsewhere')).toBeNull();
-  await inDialog(page, 'Import');
+  await pressInDialog(page, 'Import');
   await see(page, 'Imported to /elsewhere/shop: 8 znodes');
 
   const run = (...args: string[]) => zkd(['znode', ...args, '--cluster', cluster.name]);

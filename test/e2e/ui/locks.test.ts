@@ -3,36 +3,29 @@
 import type { Page } from 'playwright-core';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createNode, removeTree } from '../../../src/znodes/index.js';
-import { OPEN_ACL, openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { OPEN_ACL, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { curator, kazoo, kazooLease } from '../../support/contender-names.js';
 import { useEnsembles, type Cluster } from '../../support/scenario.js';
 import {
+  cardOf,
   expectAccessible,
-  launchBrowser,
   load,
   openTab,
   openUi,
+  openWithUpdates,
   press,
   see,
   setHidden,
   showView,
   startUi,
 } from '../../support/web-ui.js';
+import { connectForTest, shareWithBrowser } from '../../support/web-ui-ensemble.js';
 
 const ensembles = useEnsembles();
 let cluster: Cluster;
 let session: ZooKeeperSession;
 
-const connect = (): Promise<ZooKeeperSession> => openSession({ servers: parseConnectString(cluster.connect).servers });
 const open = (view: string): Promise<Page> => openUi(['ui'], view, { ZKD_CLUSTER: cluster.name });
-const cardOf = (page: Page, name: string) =>
-  page.locator('.card', { has: page.getByRole('heading', { name, exact: true }) });
-
-async function connectForTest(): Promise<ZooKeeperSession> {
-  const client = await connect();
-  onTestFinished(() => client.close());
-  return client;
-}
 
 async function contend(client: ZooKeeperSession, path: string, name: string): Promise<void> {
   await createNode(client, { path, data: Buffer.from(name), parents: true, mode: 'ephemeral' });
@@ -40,7 +33,7 @@ async function contend(client: ZooKeeperSession, path: string, name: string): Pr
 
 /** Lets two clients wait for each other at `/stuck/a` and `/stuck/b`, and returns one of them. */
 async function createDeadlock(): Promise<ZooKeeperSession> {
-  const [billing, shop] = await Promise.all([connectForTest(), connectForTest()]);
+  const [billing, shop] = await Promise.all([connectForTest(cluster), connectForTest(cluster)]);
   await contend(billing, `/stuck/a/${curator.mutex(0)}`, 'billing');
   await contend(shop, `/stuck/b/${curator.mutex(0)}`, 'shop');
   await contend(shop, `/stuck/a/${curator.mutex(1)}`, 'shop');
@@ -49,9 +42,7 @@ async function createDeadlock(): Promise<ZooKeeperSession> {
 }
 
 beforeAll(async () => {
-  [{ cluster }] = await Promise.all([ensembles.share(), launchBrowser()]);
-  session = await connect();
-  ensembles.defer(() => session.close());
+  ({ cluster, session } = await shareWithBrowser(ensembles));
 });
 
 describe('the view of one lock', () => {
@@ -72,13 +63,13 @@ describe('the view of one lock', () => {
     // From now on, only the subtree's feed reaches the page.
     await page.evaluate(`const parse = JSON.parse;
       JSON.parse = (text) => (text.startsWith('{"key":"locks /",') ? { key: 'ignored' } : parse(text))`);
-    await contend(await connectForTest(), `/stuck/a/${curator.mutex(2)}`, 'third');
+    await contend(await connectForTest(cluster), `/stuck/a/${curator.mutex(2)}`, 'third');
     await shop.close();
     await see(page, /^(?![^]*Deadlock)[^]*Who waits for whom[^]*“third”/);
   });
 
   it('does not search the whole tree unless it has a waiter', async () => {
-    const client = await connectForTest();
+    const client = await connectForTest(cluster);
     await contend(client, `/alone/${curator.mutex(0)}`, 'first');
     const page = await open('services');
     await see(page, 'Delivered configuration');
@@ -93,7 +84,7 @@ describe('the view of one lock', () => {
   });
 
   it('opens from the printed URL with the view at its end, also in a tab that is already open', async () => {
-    const client = await connectForTest();
+    const client = await connectForTest(cluster);
     await contend(client, `/app/job/${curator.mutex(0)}`, 'first');
     const [url, page] = await Promise.all([startUi(['ui'], { ZKD_CLUSTER: cluster.name }), openTab()]);
     await load(page, `${url.href}#/locks?path=/app/job`);
@@ -105,7 +96,7 @@ describe('the view of one lock', () => {
   });
 
   it('shows it as free when its znode is gone, and then shows its next holder', async () => {
-    const client = await connectForTest();
+    const client = await connectForTest(cluster);
     await contend(client, `/free/${curator.mutex(0)}`, 'first');
     const page = await open('locks?path=/free');
     await see(page, '“first”');
@@ -121,7 +112,7 @@ describe('the view of one lock', () => {
 });
 
 it("the view of locks lists kazoo's elections, and names the waiters of its semaphores", async () => {
-  const client = await connectForTest();
+  const client = await connectForTest(cluster);
   await contend(client, `/kazoo/election/${kazoo.lock(0)}`, 'candidate-1');
   await contend(client, `/kazoo/pool/${kazooLease('a')}`, 'sem-1');
   await contend(client, `/kazoo/pool-__lock__/${kazoo.lock(0)}`, "b'sem-2'");
@@ -133,7 +124,7 @@ it("the view of locks lists kazoo's elections, and names the waiters of its sema
 });
 
 it('a tab that was hidden marks its data as stale until it has been read again', async () => {
-  const client = await connectForTest();
+  const client = await connectForTest(cluster);
   await contend(client, `/hidden/${curator.mutex(0)}`, 'first');
   const page = await open('sessions');
   await see(page, /holds\s+\/hidden/);
@@ -173,16 +164,10 @@ describe('the overview', () => {
     const conclusion = { state: 'down', summary: 'Down', causes: [], evidence: [], nextSteps: [] };
     const checks = [{ id: 'quorum', status: 'fail', message: 'No quorum', cures: [] }];
     const report = { time: new Date().toISOString(), wasHealthy: false, revision: 1, conclusion, checks };
-    const messages = [
-      { tab: 'tab', name: 'zk', target: '' },
+    const page = await openWithUpdates(cluster.name, 'overview', [
       { key: 'doctor ', problem: null, data: { ...report, lateServers: [] } },
       { key: 'status ', problem: null, data: { healthy, revision: 2, cluster: { members: [] }, suggestions: [] } },
-    ];
-    const [url, page] = await Promise.all([startUi(['ui'], { ZKD_CLUSTER: cluster.name }), openTab()]);
-    const body = messages.map((message) => `${JSON.stringify(message)}\n`).join('');
-    await page.route('**/api/tab', (route) => route.fulfill({ body }));
-    await page.route('**/api/subscribe', (route) => route.fulfill({ json: {} }));
-    await load(page, url.href);
+    ]);
     await see(page, expected);
   });
 });

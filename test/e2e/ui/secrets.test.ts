@@ -5,17 +5,11 @@ import { Readable } from 'node:stream';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { FEEDS, type DataOf, type Greeting, type Update } from '../../../src/ui/protocol.js';
 import { createNode, removeTree } from '../../../src/znodes/index.js';
-import {
-  digestId,
-  OPEN_ACL,
-  openSession,
-  parseAcl,
-  parseConnectString,
-  type ZooKeeperSession,
-} from '../../../src/zookeeper/index.js';
+import { digestId, OPEN_ACL, parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { useEnsembles, type Cluster } from '../../support/scenario.js';
 import { startUi } from '../../support/web-ui.js';
+import { connectTo } from '../../support/web-ui-ensemble.js';
 
 const ensembles = useEnsembles();
 const CREDENTIAL = 'ops:example';
@@ -37,8 +31,7 @@ const put = (path: string, text: string, acl = OPEN_ACL) =>
 
 beforeAll(async () => {
   ({ cluster } = await ensembles.share(3));
-  const { servers } = parseConnectString(cluster.connect);
-  session = await openSession({ servers, auth: [{ scheme: 'digest', credential: CREDENTIAL }] });
+  session = await connectTo(cluster, CREDENTIAL);
   ensembles.defer(async () => {
     for (const path of ['/vault', DELIVERY]) await removeTree(session, path);
     await session.close();

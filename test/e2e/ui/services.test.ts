@@ -1,16 +1,18 @@
 /** Tests that the view of services has the rows and the advice of `containers ls --all`. */
 // @module-tag chromium
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import { openSession, parseAcl, parseConnectString } from '../../../src/zookeeper/index.js';
+import { parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { docker, IMAGE, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
-import { expectAccessible, launchBrowser, openUi, see, showView } from '../../support/web-ui.js';
+import { expectAccessible, openUi, see, showView } from '../../support/web-ui.js';
+import { shareWithBrowser } from '../../support/web-ui-ensemble.js';
 import { startZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 let cluster: Cluster;
+let session: ZooKeeperSession;
 
 beforeAll(async () => {
-  [{ cluster }] = await Promise.all([ensembles.share(), launchBrowser()]);
+  ({ cluster, session } = await shareWithBrowser(ensembles));
 });
 
 it('the view of services lists the containers without a record, and suggests an agent only if none runs', async () => {
@@ -52,8 +54,6 @@ it('the view of services does not call a container unregistered if its record is
   const env = { ZKD_CLUSTER: cluster.name, ZKD_CONTAINERS_ROOT: '/hidden' };
   const container = cluster.members[0]?.container ?? '';
   await succeed(['containers', 'register', container, '--service', 'shop', '--port', '80', '--persistent'], { env });
-  const session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-  onTestFinished(() => session.close());
   await session.setAcl('/hidden', parseAcl('ip:0.0.0.0/0:cdrwa'));
   const page = await openUi(['ui', '--registry', '/hidden'], 'services', env);
   await see(page, /without a record cannot be determined[^]*shop\t[^]*\thidden/);

@@ -3,33 +3,24 @@
 import type { Page } from 'playwright-core';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { createNode, removeTree } from '../../../src/znodes/index.js';
-import { openSession, parseAcl, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { useEnsembles, type Cluster } from '../../support/scenario.js';
-import { expectAccessible, openUi, press, see, showView } from '../../support/web-ui.js';
+import { expectAccessible, openUi, press, pressInDialog, see, showView } from '../../support/web-ui.js';
+import { connectTo, shareWithBrowser } from '../../support/web-ui-ensemble.js';
 
 const ensembles = useEnsembles();
 const MARKUP = '<img src=x onerror=alert(1)>';
 let cluster: Cluster;
 let session: ZooKeeperSession;
 
-function connect(): Promise<ZooKeeperSession> {
-  return openSession({ servers: parseConnectString(cluster.connect).servers });
-}
-
 beforeAll(async () => {
-  ({ cluster } = await ensembles.share(3));
-  session = await connect();
-  ensembles.defer(() => session.close());
+  ({ cluster, session } = await shareWithBrowser(ensembles, { size: 3 }));
 });
 
 const put = (path: string, text = '') => createNode(session, { path, data: Buffer.from(text), parents: true });
 const read = (path: string) => session.sync('/').then(async () => String((await session.get(path)).data));
 const viewOf = (path: string): string => `znodes?path=${encodeURIComponent(path)}`;
 const open = (path: string, ...flags: string[]) => openUi(['ui', '--cluster', cluster.name, ...flags], viewOf(path));
-
-async function confirm(page: Page, name: string): Promise<void> {
-  await page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
-}
 
 async function expectOnlyText(page: Page): Promise<void> {
   expect(await page.locator('img[src=x]').count()).toBe(0);
@@ -52,14 +43,14 @@ describe('the history', () => {
     expect(await read('/undo')).toBe('new');
     await expectOnlyText(page);
     await expectAccessible(page);
-    await confirm(page, 'Restore');
-    await confirm(page, 'Close');
+    await pressInDialog(page, 'Restore');
+    await pressInDialog(page, 'Close');
     expect([await read('/undo'), await read('/undo/child')]).toEqual([`old ${MARKUP}`, 'new']);
     expect((await session.getAcl('/undo')).acl).toHaveLength(2);
     await see(page, 'By this web UI');
 
     await session.delete(`${tree}/obsolete`);
-    const mistaken = await connect();
+    const mistaken = await connectTo(cluster);
     await removeTree(mistaken, tree);
     await mistaken.close();
     await see(page, `${tree} with 1 znode below it`);
@@ -72,7 +63,7 @@ describe('the history', () => {
     await page.getByRole('button', { name: 'Undo deletion' }).first().click();
     await see(page, 'Restore 2 znodes');
     await expectOnlyText(page);
-    await confirm(page, 'Restore');
+    await pressInDialog(page, 'Restore');
     await see(page, 'Restored 2 znodes');
     expect([await read(`${tree}/kept`), (await session.children(tree)).children]).toEqual(['kept', ['kept']]);
   });
@@ -87,7 +78,7 @@ describe('a recursive delete', () => {
     await session.set(`/doomed/${MARKUP}`, Buffer.from('changed'));
     await put('/doomed/new');
     await page.route('**/api/apply', (route) => route.fetch().then(() => route.abort()), { times: 1 });
-    await confirm(page, 'Delete');
+    await pressInDialog(page, 'Delete');
     await see(page, `"/doomed/${MARKUP}" was changed after the plan was made`);
     await see(page, '"/doomed/new" was created after the plan was made');
     await expectOnlyText(page);

@@ -6,20 +6,22 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createNode, removeTree } from '../../../src/znodes/index.js';
-import { OPEN_ACL, openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { OPEN_ACL, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { docker, IMAGE, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import {
+  cardOf,
   expectAccessible,
-  launchBrowser,
   load,
   openTab,
   openUi,
+  openWithUpdates,
   press,
   see,
   showView,
   startUi,
 } from '../../support/web-ui.js';
+import { connectForTest, connectTo, shareWithBrowser } from '../../support/web-ui-ensemble.js';
 import { zkd } from '../../support/zkd.js';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
@@ -29,7 +31,6 @@ const ensembles = useEnsembles();
 let cluster: Cluster;
 let session: ZooKeeperSession;
 
-const connect = (): Promise<ZooKeeperSession> => openSession({ servers: parseConnectString(cluster.connect).servers });
 const put = (path: string, text = '') => createNode(session, { path, data: Buffer.from(text), parents: true });
 const open = (view: string): Promise<Page> => openUi(['ui'], view, { ZKD_CLUSTER: cluster.name });
 const textsOf = (page: Page, selector: string): Promise<string[]> => page.locator(selector).allInnerTexts();
@@ -54,9 +55,7 @@ async function expectHarmless(page: Page): Promise<void> {
 }
 
 beforeAll(async () => {
-  [{ cluster }] = await Promise.all([ensembles.share(), launchBrowser()]);
-  session = await connect();
-  ensembles.defer(() => session.close());
+  ({ cluster, session } = await shareWithBrowser(ensembles));
 });
 
 describe('the view of znodes', () => {
@@ -115,8 +114,7 @@ describe('the view of znodes', () => {
 });
 
 it('the tables of sessions and locks fit into a narrow window, and keep short paths on one line', async () => {
-  const [other, page] = await Promise.all([connect(), open('sessions')]);
-  onTestFinished(() => other.close());
+  const [other, page] = await Promise.all([connectForTest(cluster), open('sessions')]);
   await joinQueue(other, '/narrow/nightly', 'billing');
   const listOverflowing = `[...document.querySelectorAll('td')]
     .filter((cell) => cell.getBoundingClientRect().right > cell.closest('.card').getBoundingClientRect().right)
@@ -136,8 +134,7 @@ it('the tables of sessions and locks fit into a narrow window, and keep short pa
 
 describe('locks', () => {
   it('appear with their names in the wait graph, in a sorted and filtered table, and on the overview', async () => {
-    const [other, page] = await Promise.all([connect(), open('locks')]);
-    onTestFinished(() => other.close());
+    const [other, page] = await Promise.all([connectForTest(cluster), open('locks')]);
     await joinQueue(session, `/locks/${MARKUP}`, MARKUP);
     await joinQueue(other, '/locks/job-10', 'billing');
     await joinQueue(session, '/locks/job-10', MARKUP);
@@ -152,7 +149,7 @@ describe('locks', () => {
     expect(await page.locator('.arrow.stuck').count()).toBeGreaterThan(1);
     await expectHarmless(page);
 
-    const card = page.locator('.card', { has: page.getByRole('heading', { name: 'Locks' }) });
+    const card = cardOf(page, 'Locks');
     const listLocks = () => card.locator('td:first-child > a').allInnerTexts();
     await card.getByLabel('Filter rows').fill('JOB');
     await press(page, 'Lock');
@@ -194,7 +191,7 @@ itInSoak('the overview searches a large tree for deadlocks only on request', asy
 });
 
 it('the views of locks and sessions search a large tree only on request, and follow a small part of it', async () => {
-  const other = await connect();
+  const other = await connectTo(cluster);
   const folders = Array.from({ length: 21 }, (_, number) => `/huge/${number}`);
   onTestFinished(async () => {
     await other.close();
@@ -247,28 +244,6 @@ itInSoak('the overview lists the users of a secure ensemble', async () => {
   await expectAccessible(page);
 });
 
-/** Opens a view that gets these updates instead of those of zkd. */
-async function openWithUpdates(view: string, updates: readonly object[]): Promise<Page> {
-  const [url, page] = await Promise.all([startUi(['ui'], { ZKD_CLUSTER: cluster.name }), openTab()]);
-  const greeting = { tab: 'tab', name: 'zk', target: '', isManaged: false, mayWrite: false, isProtected: false };
-  await page.addInitScript(`
-    let stream;
-    const send = (message) => stream.enqueue(new TextEncoder().encode(JSON.stringify(message) + '\\n'));
-    const start = (controller) => {
-      stream = controller;
-      send(${JSON.stringify(greeting)});
-      setInterval(() => send({ key: 'heartbeat' }), 1000);
-    };
-    window.fetch = async (url) => {
-      if (url.endsWith('/tab')) return new Response(new ReadableStream({ start }));
-      ${JSON.stringify(updates)}.forEach(send);
-      return new Response('{}');
-    };`);
-  await load(page, url.href);
-  await showView(page, view);
-  return page;
-}
-
 describe('the web UI', () => {
   const slow = { code: 'slow', message: 'ZooKeeper is slow to respond.', suggestions: [] };
 
@@ -281,14 +256,14 @@ describe('the web UI', () => {
       nextSteps: [],
     };
     const data = { time: new Date().toISOString(), wasHealthy: true, conclusion, checks: [], lateServers: [] };
-    const page = await openWithUpdates('overview', [{ key: 'doctor ', data, problem: slow }]);
+    const page = await openWithUpdates(cluster.name, 'overview', [{ key: 'doctor ', data, problem: slow }]);
     await see(page, /Conclusion\s+stale data[^]*All servers are serving/);
     expect(await textsOf(page, 'main .bad, main .warn, [role=alert]')).toEqual([]);
     await expectAccessible(page);
   });
 
   it('shows one card for the doctor until it has a report', async () => {
-    const page = await openWithUpdates('overview', [{ key: 'doctor ', problem: slow }]);
+    const page = await openWithUpdates(cluster.name, 'overview', [{ key: 'doctor ', problem: slow }]);
     await see(page, /Conclusion\s+Loading/);
     expect(await textsOf(page, 'h2')).not.toContain('Doctor');
   });
@@ -296,7 +271,10 @@ describe('the web UI', () => {
   it("names a client's last operation", async () => {
     const owner = { certainty: 'unknown' };
     const sessions = [{ id: '0x1', address: '10.0.0.1:1', owner, requestsPerSecond: 1, lastOperation: 'EXIS' }];
-    await see(await openWithUpdates('overview', [{ key: 'load ', data: { sessions, notes: [] } }]), /\texists\b/);
+    await see(
+      await openWithUpdates(cluster.name, 'overview', [{ key: 'load ', data: { sessions, notes: [] } }]),
+      /\texists\b/,
+    );
   });
 
   it('shows no creation time for the root', async () => {
@@ -345,7 +323,7 @@ describe('the web UI', () => {
   it('shortens the id of an image', async () => {
     const container = { name: 'shop-1', image: `sha256:${'0123456789abcdef'.repeat(4)}`, state: 'running' };
     const rows = [{ service: 'shop', id: '1', path: '/docker/shop/1', session: null, container }];
-    const page = await openWithUpdates('services', [
+    const page = await openWithUpdates(cluster.name, 'services', [
       { key: 'instances ', data: { rows, suggestions: [] } },
       { key: 'sessions ', data: [{ id: '0x1', owner: { certainty: 'exact', container } }] },
     ]);

@@ -2,21 +2,20 @@
 // @module-tag chromium
 import { beforeAll, expect, it } from 'vitest';
 import { createNode } from '../../../src/znodes/index.js';
-import { openSession, parseAcl, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { useEnsembles } from '../../support/scenario.js';
+import { parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { useEnsembles, type Cluster } from '../../support/scenario.js';
 import { expectAccessible, openUi, press, see } from '../../support/web-ui.js';
+import { shareWithBrowser } from '../../support/web-ui-ensemble.js';
 
 const ensembles = useEnsembles();
 const CREDENTIAL = 'warnings:example';
+let cluster: Cluster;
 let uiArgs: string[];
 let session: ZooKeeperSession;
 
 beforeAll(async () => {
-  const { cluster } = await ensembles.share(1);
+  ({ cluster, session } = await shareWithBrowser(ensembles, { credential: CREDENTIAL }));
   uiArgs = ['ui', '--no-open', '--write', '--show-secrets', '--connect', cluster.connect];
-  const { servers } = parseConnectString(cluster.connect);
-  session = await openSession({ servers, auth: [{ scheme: 'digest', credential: CREDENTIAL }] });
-  ensembles.defer(() => session.close());
   await createNode(session, { path: '/warnings/users', data: Buffer.alloc(0), parents: true });
 });
 
