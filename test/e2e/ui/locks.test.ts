@@ -41,6 +41,12 @@ async function createDeadlock(): Promise<ZooKeeperSession> {
   return shop;
 }
 
+/** From now on, the page gets `update` instead of each update of the search of the whole tree. */
+async function replaceTreeUpdates(page: Page, update: object): Promise<void> {
+  await page.evaluate(`const parse = JSON.parse;
+    JSON.parse = (text) => (text.startsWith('{"key":"locks /",') ? ${JSON.stringify(update)} : parse(text))`);
+}
+
 beforeAll(async () => {
   ({ cluster, session } = await shareWithBrowser(ensembles));
 });
@@ -60,12 +66,21 @@ describe('the view of one lock', () => {
     const shop = await createDeadlock();
     const page = await open('locks?path=/stuck/a');
     await see(page, 'Deadlock: ');
-    // From now on, only the subtree's feed reaches the page.
-    await page.evaluate(`const parse = JSON.parse;
-      JSON.parse = (text) => (text.startsWith('{"key":"locks /",') ? { key: 'ignored' } : parse(text))`);
+    await replaceTreeUpdates(page, { key: 'ignored' });
     await contend(await connectForTest(cluster), `/stuck/a/${curator.mutex(2)}`, 'third');
     await shop.close();
     await see(page, /^(?![^]*Deadlock)[^]*Who waits for whom[^]*“third”/);
+  });
+
+  it.each([
+    ['has no result yet', null, /whom[^]*Only a search of the whole tree finds a deadlock/],
+    ['fails', { code: 'failure', message: 'Failed', suggestions: [] }, /whom\s+stale data[^]*Failed\. Retrying/],
+  ])('says so if the search of the whole tree %s', async (_, problem, expected) => {
+    await createDeadlock();
+    const page = await open('services');
+    await replaceTreeUpdates(page, { key: 'locks /', problem });
+    await showView(page, 'locks?path=/stuck/a');
+    await see(page, expected);
   });
 
   it('does not search the whole tree unless it has a waiter', async () => {

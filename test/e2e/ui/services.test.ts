@@ -5,9 +5,11 @@ import { parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js
 import { docker, IMAGE, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { expectAccessible, openUi, see, showView } from '../../support/web-ui.js';
 import { shareWithBrowser } from '../../support/web-ui-ensemble.js';
+import { useFolder } from '../../support/worlds/backup-world.js';
 import { startZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
+const inFolder = useFolder();
 let cluster: Cluster;
 let session: ZooKeeperSession;
 
@@ -57,4 +59,10 @@ it('the view of services does not call a container unregistered if its record is
   await session.setAcl('/hidden', parseAcl('ip:0.0.0.0/0:cdrwa'));
   const page = await openUi(['ui', '--registry', '/hidden'], 'services', env);
   await see(page, /without a record cannot be determined[^]*shop\t[^]*\thidden/);
+});
+
+it('the view of services says that the state of the containers is unknown without an engine', async () => {
+  const env = { DOCKER_HOST: `unix://${inFolder('missing.sock')}` };
+  const page = await openUi(['ui', '--connect', cluster.connect], 'services', env);
+  await see(page, 'The state of the containers is unknown');
 });

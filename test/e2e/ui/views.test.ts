@@ -92,6 +92,13 @@ describe('the view of znodes', () => {
     await expectAccessible(page);
   });
 
+  it('marks the result of a search as not live', async () => {
+    await put('/finished');
+    const page = await open('znodes');
+    await search(page, 'finished');
+    await see(page, /not live\s+To search again, press Enter[^]*\/finished/);
+  });
+
   it('searches again on Enter, and still searches in data after a reload', async () => {
     await put('/again/first', '7 needles');
     await put('/again/other', '8 needles');
@@ -260,6 +267,16 @@ describe('the web UI', () => {
     await see(page, /Conclusion\s+stale data[^]*All servers are serving/);
     expect(await textsOf(page, 'main .bad, main .warn, [role=alert]')).toEqual([]);
     await expectAccessible(page);
+  });
+
+  it('keeps the title of a stale card within two lines in a narrow window', async () => {
+    const command = 'zkd top --connect zk1.example:2181,zk2.example:2181,zk3.example:2181';
+    const update = { key: 'load ', command, data: { sessions: [], notes: [] }, problem: slow };
+    const page = await openWithUpdates(cluster.name, 'overview', [update]);
+    await page.setViewportSize({ width: 500, height: 700 });
+    await see(page, /Busiest clients\s+stale data/);
+    const title = cardOf(page, 'Busiest clients').getByRole('heading');
+    await expect.poll(async () => (await title.boundingBox())?.height).toBeLessThan(50);
   });
 
   it('shows one card for the doctor until it has a report', async () => {
