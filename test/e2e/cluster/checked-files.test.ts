@@ -86,6 +86,30 @@ describe('a running server whose log is damaged without a trace in its own log',
   });
 });
 
+describe('one of three running members with a damaged log', () => {
+  async function damageMember(): Promise<void> {
+    await writeZnodes(await start(3), 5);
+    await changeFiles(eraseFrom('/write-2', 48), ...containers(1));
+  }
+
+  it('is restarted only after the suggested repair', async () => {
+    await damageMember();
+    const [repair = []] = await expectRejection('restart');
+    await succeed(['cluster', 'restart', name, '--member', '2']);
+    await succeed(repair);
+    await succeed(['cluster', 'restart', name]);
+    await expectZnodes(5);
+  });
+
+  itInSoak('is repaired by the command that its stop suggests', async () => {
+    await damageMember();
+    const { stderr } = await cluster('stop', '--member', '1');
+    const [, repair = ''] = /Warning: .*zkd (cluster .*)/.exec(stderr) ?? [];
+    await succeed(repair.split(' '));
+    await expectZnodes(5);
+  });
+});
+
 describe('a member with writes that the other two have lost while all were stopped', () => {
   const COUNT = 5;
   const SYNC_LIMIT_MS = 2500;

@@ -4,7 +4,7 @@
  */
 import { ZkdError } from '../../../errors.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
-import { advice, cmd } from '../../../runtime/text/suggestion.js';
+import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
 import { quorumOf, isVoter } from '../../../servers/health/index.js';
 import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import {
@@ -41,15 +41,18 @@ export interface ShutdownRequest {
   readonly force: boolean;
   /** Whether to verify the checksums of all running members, even without a sign of a write error. */
   readonly verifiesAll?: boolean;
+  /** Whether the servers have to start again from their files. */
+  readonly isRestart?: boolean;
 }
 
 /**
  * Checks that servers can stop safely, and returns the data's progress, which the caller saves before the stop. Changes
- * no member. Rejects with `refused` if the servers have data in memory that no quorum has on disk.
+ * no member. Rejects with `refused` if the servers have data in memory that no quorum has on disk, or if one of them
+ * would be restarted with incomplete files.
  */
 export async function checkShutdown(
   observed: ObservedEnsemble,
-  { ids, force, verifiesAll }: ShutdownRequest,
+  { ids, force, verifiesAll, isRestart }: ShutdownRequest,
   context: ActionContext,
 ): Promise<ProgressCheck> {
   const { name } = observed;
@@ -69,13 +72,25 @@ export async function checkShutdown(
   const atRisk = check.unsaved.filter(({ id }) => stopsAllIntact || ids.includes(id));
   if (atRisk.length === 0) return check;
   const causes = atRisk.map((member) => `member ${member.id}: ${describeUnsaved(member)}`);
-  if (force || intact.length >= quorumOf(voters.length)) {
-    for (const cause of causes)
-      context.observer.warn(advice`${cause}; to fix this, run ${cmd`zkd cluster up ${name}`}`);
+  const hasIntactQuorum = intact.length >= quorumOf(voters.length);
+  const restarted = isRestart ? atRisk.map(({ id }) => id).filter((id) => ids.includes(id)) : [];
+  if (force || (hasIntactQuorum && restarted.length === 0)) {
+    // A stopped server has nothing in memory, so a plain `up` could no longer repair it.
+    const fix = hasIntactQuorum
+      ? advice`to fix this while the other members are running, run ${suggestRebuild(name, check)}`
+      : advice`afterwards, see ${cmd`zkd cluster status ${name}`}`;
+    for (const cause of causes) context.observer.warn(advice`${cause}; ${fix}`);
     return check;
   }
   // The record tells `status` and `up` which members have to be verified.
   if (verifiesAll) await saveProgress(engine, check);
+  if (hasIntactQuorum) {
+    const headline = `A restart of ${formatMemberIds(restarted)} of ensemble "${name}" may fail or load incomplete data`;
+    throw new ZkdError('refused', [headline, ...causes].join('\n  '), {
+      suggestions: [advice`Copy the data from the other members first: ${suggestRebuild(name, check)}`],
+      details: { cluster: name, unsaved: restarted, override: '--force' },
+    });
+  }
   const unsaved = atRisk.map(({ id }) => id);
   const stopped = unsaved.every((id) => ids.includes(id)) ? unsaved : ids;
   const message = `Stopping ${formatMemberIds(stopped)} of ensemble "${name}" may lose acknowledged writes`;
@@ -87,6 +102,12 @@ export async function checkShutdown(
     ],
     details: { cluster: name, unsaved, override: '--force' },
   });
+}
+
+/** Suggests one command for all members, because a rebuild waits until the other members are healthy. */
+function suggestRebuild(name: string, { unsaved }: ProgressCheck): Advice {
+  const flags = unsaved.flatMap(({ id }) => ['--rebuild', id]);
+  return cmd`zkd cluster up ${name} ${flags}`;
 }
 
 /** Records the progress of members that were found healthy, and warns if data is lost or only in memory. */

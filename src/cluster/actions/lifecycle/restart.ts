@@ -48,7 +48,7 @@ export interface RestartResult extends ActionResult {
  * Restarts the ensemble or some of its members, and starts those that are stopped. A healthy member is restarted only
  * while all others are in sync. The command exits with code 7 if a member does not get back in sync. Rejects with
  * `refused` if restarting selected members would break a healthy quorum; the same holds for members that may only
- * be slow in a restart of the whole ensemble.
+ * be slow in a restart of the whole ensemble, and for a running member whose files are incomplete.
  */
 export async function restartMembers(request: RestartRequest, context: ActionContext): Promise<RestartResult> {
   const startedAt = performance.now();
@@ -61,7 +61,7 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
     if (!force || !hasCode(error, 'refused')) throw error;
     observer.warn(messageOf(error), 'urgent');
   });
-  const progress = await checkShutdown(observed, { ids: chosen, force, verifiesAll: true }, context);
+  const progress = await checkShutdown(observed, { ids: chosen, force, verifiesAll: true, isRestart: true }, context);
   await saveProgress(engine, progress);
   const order = plan.operations.flatMap((operation) =>
     operation.kind === 'restart-member' ? [operation.member.id] : [],
