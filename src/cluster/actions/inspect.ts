@@ -3,7 +3,7 @@ import type { Engine } from '../../engine/index.js';
 import { zooCfgSettings } from '../member/zoo-cfg.js';
 import { formatSpecFile } from '../model/format-spec-file.js';
 import { firstPort } from '../model/members.js';
-import type { EnsembleRecord } from '../model/record.js';
+import { shownSettings, type EnsembleRecord } from '../model/record.js';
 import type { Settings } from '../model/settings.js';
 import { describeAddresses } from '../observe/addresses.js';
 import { noSuchEnsemble, observe } from '../observe/observe.js';
@@ -28,9 +28,9 @@ export interface Inspection {
   readonly warnings: readonly Suggestion[];
 }
 
-/** Returns the settings with the image and the port that zkd has chosen. */
+/** Returns the settings with the image and the port that zkd has chosen, and without secrets. */
 export function effectiveSettings(record: EnsembleRecord): Settings {
-  return { ...record.settings, image: record.image.used, clientPort: firstPort(record) ?? 'auto' };
+  return { ...shownSettings(record), image: record.image.used, clientPort: firstPort(record) ?? 'auto' };
 }
 
 /** Reads the stored settings, even while the ensemble is down. Rejects with `not-found` if there are none. */
@@ -40,7 +40,8 @@ export async function inspectEnsemble(engine: Engine, name: string): Promise<Ins
   if (!record) throw noSuchEnsemble(name);
   const settings = effectiveSettings(record);
   const { connect, internalConnect } = describeAddresses(observed, engine.endpoint);
-  const document = { name, connect, internalConnect, settings, zooCfg: zooCfgSettings(record) };
+  const zooCfg = zooCfgSettings({ ...record, settings: shownSettings(record) });
+  const document = { name, connect, internalConnect, settings, zooCfg };
   const { text, rejected } = await formatSpecFile(document);
   const warnings = [
     ...rejected.map((field) => `"${field}" is commented out, because a file cannot contain its value`),

@@ -3,11 +3,13 @@ import { randomBytes } from 'node:crypto';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import {
+  concealOldSecrets,
   concealSecrets,
   hasPrivateEntries,
   listEntries,
   listReferences,
   PRIVATE_ID_BYTES,
+  revealSecrets,
   type ConcealedSettings,
   type PrivateReference,
   type PrivateValues,
@@ -37,11 +39,15 @@ export async function concealExplicitSettings(
   observed: ObservedEnsemble,
 ): Promise<ConcealedSettings<ExplicitSettings>> {
   if (!hasPrivateEntries(explicit)) return { settings: explicit, privateValues: new Map() };
-  const current = listReferences(observed.record?.settings ?? {});
-  refuseUnknownReferences(listReferences(explicit), current);
+  const settings = observed.record?.settings ?? {};
+  const shown = concealOldSecrets(settings, observed.record?.ensemble ?? '');
+  refuseUnknownReferences(listReferences(explicit), listReferences(shown.settings));
+  // The output has references for the secrets that are stored as text, but a record must have their values.
+  const requested = revealSecrets(explicit, shown.privateValues);
+  const current = listReferences(settings);
   const values = await readPrivateValues(engine, observed);
-  const stored = listEntries(observed.record?.settings ?? {});
-  return concealSecrets(explicit, ({ name, option }, position) => {
+  const stored = listEntries(settings);
+  return concealSecrets(requested, ({ name, option }, position) => {
     const isStoredAsText = stored.some((entry) => entry.name === name && entry.option === option);
     if (isStoredAsText) return undefined;
     const reference = current.filter((candidate) => candidate.name === name)[position];

@@ -4,7 +4,7 @@
  */
 import { firstPort } from './members.js';
 import { concealOldSecrets, listReferences } from './private-values.js';
-import type { EnsembleRecord } from './record.js';
+import { shownSettings, type EnsembleRecord } from './record.js';
 import {
   formatSetting,
   SETTING_KEYS,
@@ -23,34 +23,31 @@ export interface SettingDifference {
 
 /** Returns the explicit settings that differ from the record, in the order of the settings table. */
 export function findDifferences(explicit: ExplicitSettings, record: EnsembleRecord): SettingDifference[] {
+  const shown = concealOldSecrets(explicit, record.ensemble).settings;
   return SETTING_KEYS.flatMap((key): SettingDifference[] => {
-    if (key === 'set') return findZooCfgDifferences(explicit.set ?? {}, record.settings.set);
-    const desired = explicit[key];
-    if (desired === undefined || isSame(key, explicit, record)) return [];
+    if (key === 'set') return findZooCfgDifferences(explicit.set ?? {}, record);
+    if (explicit[key] === undefined || isSame(key, explicit, record)) return [];
     const is = formatCurrentValue(key, record);
-    return [{ setting: SETTINGS[key].flag, is, wanted: formatSetting(key, desired as never) }];
+    return [{ setting: SETTINGS[key].flag, is, wanted: formatSetting(key, shown[key] as never) }];
   });
 }
 
 function formatCurrentValue(key: keyof Settings, record: EnsembleRecord): string {
   if (key === 'clientPort') return String(firstPort(record));
   if (key === 'image') return record.image.used;
-  return formatSetting(key, concealOldSecrets(record.settings)[key]);
+  return formatSetting(key, shownSettings(record)[key]);
 }
 
 /** Compares zoo.cfg settings key by key. Keys that the user did not specify keep their values. */
-function findZooCfgDifferences(explicit: Settings['set'], current: Settings['set']): SettingDifference[] {
-  return Object.entries(explicit).flatMap(([key, desired]): SettingDifference[] => {
-    const is = Object.hasOwn(current, key) ? current[key] : undefined;
+function findZooCfgDifferences(explicit: Settings['set'], record: EnsembleRecord): SettingDifference[] {
+  const current = new Map(Object.entries(record.settings.set));
+  const shownCurrent = new Map(Object.entries(shownSettings(record).set));
+  const shownExplicit = concealOldSecrets({ set: explicit }, record.ensemble).settings.set;
+  return Object.entries(shownExplicit).flatMap(([key, desired]): SettingDifference[] => {
     // An empty value removes the key.
-    if ((is ?? '') === desired) return [];
-    return [{ setting: `${SETTINGS.set.flag} ${key}`, is: formatOldValue(key, is), wanted: desired }];
+    if ((current.get(key) ?? '') === explicit[key]) return [];
+    return [{ setting: `${SETTINGS.set.flag} ${key}`, is: shownCurrent.get(key) ?? 'none', wanted: desired }];
   });
-}
-
-function formatOldValue(key: string, value: string | undefined): string {
-  if (value === undefined) return 'none';
-  return concealOldSecrets({ set: { [key]: value } }).set[key] ?? value;
 }
 
 function isSame(key: keyof ExplicitSettings, explicit: ExplicitSettings, record: EnsembleRecord): boolean {
@@ -66,21 +63,19 @@ export function findMemberDifferences(own: EnsembleRecord, desired: EnsembleReco
   const imageNote = own.image.used === desired.image.used ? ' (another image with the same name)' : '';
   const image = { setting: 'image', is: own.image.used, wanted: `${desired.image.used}${imageNote}` };
   const port = { setting: 'port', is: String(own.ports[id]), wanted: String(desired.ports[id]) };
+  const shownOwn = shownSettings(own);
+  const shownDesired = shownSettings(desired);
   const settings = settingsByChangePolicy('replace')
     .filter((key) => formatSetting(key, own.settings[key]) !== formatSetting(key, desired.settings[key]))
     .map((key) => ({
       setting: SETTINGS[key].flag,
-      is: formatSetting(key, concealOldSecrets(own.settings)[key]),
-      wanted: formatSetting(key, desired.settings[key]),
+      is: formatSetting(key, shownOwn[key]),
+      wanted: formatSetting(key, shownDesired[key]),
     }));
   const zooCfg = Object.keys({ ...own.settings.set, ...desired.settings.set })
     .sort()
     .filter((key) => own.settings.set[key] !== desired.settings.set[key])
-    .map((key) => ({
-      setting: key,
-      is: formatOldValue(key, own.settings.set[key]),
-      wanted: desired.settings.set[key] ?? 'none',
-    }));
+    .map((key) => ({ setting: key, is: shownOwn.set[key] ?? 'none', wanted: shownDesired.set[key] ?? 'none' }));
   return [
     ...(own.image.id === desired.image.id ? [] : [image]),
     ...(port.is === port.wanted ? [] : [port]),

@@ -135,9 +135,12 @@ export const concealStoredSecrets = <T extends CustomSettings>(settings: T, owne
 export const concealReleasedSecrets = <T extends CustomSettings>(settings: T, owner: string): ConcealedSettings<T> =>
   concealSecrets(settings, (entry, position) => (entry.isSecret ? deriveId(owner, entry, position) : undefined));
 
-/** Conceals the secrets that an earlier release has stored as text, to show them in a change. */
-export const concealOldSecrets = <T extends CustomSettings>(settings: T): T =>
-  concealSecrets(settings, () => 'old').settings;
+/**
+ * Conceals the secrets that an ensemble keeps as text, for output. No member has a file for these references, so they
+ * must not be stored. Their ids differ from those of {@link concealReleasedSecrets}.
+ */
+export const concealOldSecrets = <T extends CustomSettings>(settings: T, owner: string): ConcealedSettings<T> =>
+  concealStoredSecrets(settings, `${owner} text`);
 
 /** Replaces the references with their values. A reference without a value stays. */
 export const revealSecrets = <T extends CustomSettings>(settings: T, values: PrivateValues): T =>

@@ -9,7 +9,7 @@ import { newerFormatError, unknownLabels } from '../../runtime/stored-format.js'
 import { isAdoptionMark } from './adoption.js';
 import type { Hosts, Membership, Ports, DesiredMember } from './members.js';
 import { EARLIER_SCHEMA, LABEL, SCHEMA, type VolumeKind } from './names.js';
-import { concealReleasedSecrets, listReferences, type PrivateValues } from './private-values.js';
+import { concealOldSecrets, concealReleasedSecrets, listReferences, type PrivateValues } from './private-values.js';
 import type { Security } from './security.js';
 import { DEFAULT_SETTINGS, type ExplicitSettings, type Settings } from './settings.js';
 import { withoutInvalidEntries } from './stored-settings.js';
@@ -245,3 +245,7 @@ export function portsInUse({ ports }: EnsembleRecord, containers: Iterable<{ rea
   });
   return Object.assign({}, ports, ...containerPorts) as Ports;
 }
+
+/** Returns the settings for output, in which the secrets that the record has as text are references too. */
+export const shownSettings = ({ settings, ensemble }: EnsembleRecord): Settings =>
+  concealOldSecrets(settings, ensemble).settings;

@@ -83,7 +83,14 @@ export function undoLabels(oldLabels: Labels, record: EnsembleRecord, hasOldFail
 export function readPreviousValues(labels: Labels, { revision }: EnsembleRecord): PreviousValues {
   const stored = parseStoredObject(labels[LABEL.undo] ?? '{}');
   if (stored?.['revision'] !== revision) return {};
-  return Object.fromEntries(Object.entries(stored['values'] ?? {}).filter(isPreviousValue));
+  const entries = Object.entries(stored['values'] ?? {}).filter(isPreviousValue);
+  return Object.fromEntries(entries.map(withoutSecret));
+}
+
+/** Withholds a value of `--set` that zkd 0.11.0 has stored in the label, because it did not count as a secret then. */
+function withoutSecret([setting, value]: [string, string | null]): [string, string | null] {
+  const isSecret = hasPrivateEntries({ set: toPreviousSet({ [setting]: value }) });
+  return [setting, isSecret ? null : value];
 }
 
 function isPreviousValue(entry: [string, unknown]): entry is [string, string | null] {

@@ -11,7 +11,7 @@ import { findUnappliedFlags, ignoredByFirstRelease, isOfFirstRelease } from '../
 import { internalPortOf, membershipOf, type DesiredMember } from '../model/members.js';
 import type { Security } from '../model/security.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { readRecord, type EnsembleRecord } from '../model/record.js';
+import { readRecord, shownSettings, type EnsembleRecord } from '../model/record.js';
 import { checkSettings } from '../model/check-settings.js';
 import { SETTINGS, settingsByChangePolicy, mergeSettings, type ExplicitSettings } from '../model/settings.js';
 import { digestAlgorithm } from '../model/server-settings.js';
@@ -135,7 +135,8 @@ export function outdatedMembers(
     return details !== undefined && details.state !== 'created' && isOfFirstRelease(details.env);
   };
   const isMixed = isGrowing || ![...members, ...membershipOf(record).joining].every(isOld);
-  const ignored = isMixed ? ignoredByFirstRelease(record.settings).map((setting) => `${setting} takes effect`) : [];
+  const ignoredSettings = isMixed ? ignoredByFirstRelease(shownSettings(record)) : [];
+  const ignored = ignoredSettings.map((setting) => `${setting} takes effect`);
   return members.flatMap((member): OutdatedMember[] => {
     const existing = observed.members.get(member.id);
     if (!existing || existing.container.state === 'created') return [];

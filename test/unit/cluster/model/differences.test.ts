@@ -112,3 +112,14 @@ it('a change does not show a secret that an earlier release has stored as text',
   expect(JSON.stringify(differences)).not.toContain('hunter');
   expect(findMemberDifferences(record, record, 1)).toEqual([]);
 });
+
+it('a change does not show such a secret if it stays in the new value', () => {
+  const record = sampleRecord({ javaOptions: '-Ddb.pw=hunter3 -Da=1' });
+  const explicit = { set: { 'api.key': 'hunter2' }, javaOptions: '-Ddb.pw=hunter3 -Da=2' };
+  const differences = [
+    ...findDifferences(explicit, record),
+    ...findMemberDifferences(record, sampleRecord(explicit), 1),
+  ];
+  expect(differences).toHaveLength(4);
+  expect(JSON.stringify(differences)).not.toContain('hunter');
+});

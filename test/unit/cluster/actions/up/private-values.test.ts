@@ -225,3 +225,43 @@ describe('a secret of an ensemble on a swarm', () => {
     expect(await readSecret()).toBeUndefined();
   });
 });
+
+describe('a secret that zkd 0.11.0 has stored as text', () => {
+  const STORED = { set: { 'api.key': 'hunter2' }, javaOptions: '-Ddb.pw=hunter3 -Da=1' };
+
+  async function createOldEnsemble(): Promise<World> {
+    const world = createWorld();
+    const { engine } = world;
+    const toSecret = <T>(value: T): T =>
+      JSON.parse(JSON.stringify(value).replaceAll('api.kez', 'api.key').replaceAll('db.pv', 'db.pw')) as T;
+    const createContainer = engine.createContainer.bind(engine);
+    const writeFiles = engine.writeFiles.bind(engine);
+    engine.createContainer = (spec) => createContainer(toSecret(spec));
+    engine.writeFiles = (id, files) =>
+      writeFiles(
+        id,
+        files.map((file) => (typeof file.content === 'string' ? toSecret(file) : file)),
+      );
+    await up(world, { size: 1, set: { 'api.kez': 'hunter2' }, javaOptions: '-Ddb.pv=hunter3 -Da=1' });
+    return world;
+  }
+
+  it('is shown by inspect as a reference, which stands for its value', async () => {
+    const world = await createOldEnsemble();
+    const inspection = await inspectEnsemble(world.engine, 'zk');
+    expect(JSON.stringify(inspection)).not.toContain('hunter');
+    const { set, javaOptions } = inspection.document.settings;
+    expect((await up(world, STORED)).changed).toBe(false);
+    expect((await up(world, { set, javaOptions })).changed).toBe(false);
+    const result = await up(world, { javaOptions: javaOptions?.replace('-Da=1', '-Da=2') });
+    expect(JSON.stringify([result, world.progressLines])).not.toContain('hunter');
+    expect(world.engine.container('zkd-zk-1').spec.env?.['SERVER_JVMFLAGS']).toContain('-Ddb.pw=hunter3 -Da=2');
+  });
+
+  it('has a reference that no other setting accepts', async () => {
+    const world = await createOldEnsemble();
+    const { set } = (await inspectEnsemble(world.engine, 'zk')).document.settings;
+    const failure = await failureOf(() => up(world, { set: { other: set['api.key'] ?? '' } }));
+    expect(failure.code).toBe('usage');
+  });
+});
