@@ -89,6 +89,7 @@ export { findInvalidSetting } from './model/stored-settings.js';
 export { isClusterName, memberClusterOf, parseVolumeName } from './model/names.js';
 export { enforcesQuotas, rejectNewMisreadValues } from './gather/stored-settings.js';
 export {
+  concealOldSecrets,
   concealReleasedSecrets,
   concealStoredSecrets,
   omitReferences,

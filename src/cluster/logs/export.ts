@@ -14,7 +14,7 @@ import { inBatches } from '../../servers/log-streams/index.js';
 import { observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { EVENTS_FILE, formatEngineLine } from './read-export.js';
 import { settleAll } from '../../runtime/async/settle-all.js';
-import { Redactor } from '../../runtime/text/redact.js';
+import { matchValuesAfter, Redactor } from '../../runtime/text/redact.js';
 import { readStatus } from '../health/status/status.js';
 import { describeUnreachable } from '../observe/reachability.js';
 import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
@@ -96,6 +96,9 @@ async function writeExport(
   }
 }
 
+/** Finds the settings that zkd 0.11.0 has stored as text in labels and variables. It would hide too much of a log. */
+const OLD_SECRET_PATTERNS = matchValuesAfter('(?:key|pw)(?:=|":)');
+
 class Exporter {
   readonly #folder: ExportFolder;
   readonly #observed: ObservedEnsemble;
@@ -148,9 +151,10 @@ class Exporter {
       this.#recordMissing(folder, new Error('its container is gone'));
       return;
     }
+    const containerRedactor = redactor.withPatterns(OLD_SECRET_PATTERNS);
     await settleAll([
       this.#exportLog(`${folder}/log.txt`, member.container.id, (line) => redactor.text(line)),
-      this.#exportJson(`${folder}/inspect.json`, redactor, async () => member.details ?? member.container),
+      this.#exportJson(`${folder}/inspect.json`, containerRedactor, async () => member.details ?? member.container),
       ...(files
         ? [this.#exportJson(`${folder}/configuration.json`, redactor, async () => parseConfiguration(files))]
         : []),

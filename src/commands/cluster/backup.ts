@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
-import { describeBackupLoss, describeSkippedCheck } from '../../operations/data/index.js';
+import { describeBackupLoss, describeSkippedCheck, shownManifest } from '../../operations/data/index.js';
 import {
   ensembleSubject,
   loadExternalBackup,
@@ -114,7 +114,7 @@ A single argument is the FILE if it is not a valid name, or if a flag selects th
     );
     const outcome = await this.execute(plan);
     const tookMs = Math.round(performance.now() - startedAt);
-    const result = { ...outcome, dryRun: this.isDryRun, tookMs };
+    const result = { ...outcome, backup: shownManifest(outcome.backup), dryRun: this.isDryRun, tookMs };
     this.#warnAboutLoss(result);
     const skippedCheck = result.backup.external?.skippedCheck;
     if (skippedCheck && flags.verify) this.output.printWarning(describeSkippedCheck(skippedCheck));

@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises';
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import type { ParserOutput } from '@oclif/core/interfaces';
+import { shownManifest } from '../../operations/data/index.js';
 import { restore, type RestoreResult, type UnpackOrigin } from '../../operations/backup/index.js';
 import type { DataOrigin } from '../../operations/data/index.js';
 import { RecoveryCommand } from '../../cli/base/recovery-command.js';
@@ -197,7 +198,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
     );
     const target = name ?? ('cluster' in from ? from.cluster : result.backup.cluster);
     this.#showResult(target, result);
-    return result;
+    return { ...result, backup: shownManifest(result.backup) };
   }
 
   /** With a `--from-*` flag there is no FILE, so the first argument is the name. */

@@ -8,6 +8,7 @@ export {
   MANIFEST_NAME,
   parseManifest,
   type BackupFile,
+  shownManifest,
   type BackupManifest,
   type ExternalOrigin,
   type SkippedCheck,

@@ -88,17 +88,24 @@ const MIN_SECRET_LENGTH = 8;
  * ensemble's credential `user:password` and its digest `user:hash`.
  */
 export class Redactor {
-  readonly #secrets: readonly string[];
+  #rules: readonly SecretRule[];
 
   constructor(known: readonly string[]) {
     const parts = known
       .flatMap((secret) => [secret, secret.slice(secret.indexOf(':') + 1)])
       .map((secret) => secret.trim());
-    this.#secrets = [...new Set(parts)].filter(({ length }) => length >= MIN_SECRET_LENGTH);
+    this.#rules = [...new Set(parts)].filter(({ length }) => length >= MIN_SECRET_LENGTH);
+  }
+
+  /** Returns a redactor that also replaces what these patterns find. */
+  withPatterns(patterns: readonly RegExp[]): Redactor {
+    const extended = new Redactor([]);
+    extended.#rules = [...this.#rules, ...patterns];
+    return extended;
   }
 
   text(text: string): string {
-    return replaceRanges(text, findSecretRanges(text, this.#secrets), REDACTED);
+    return replaceRanges(text, findSecretRanges(text, this.#rules), REDACTED);
   }
 
   /** Redacts a value completely if its key looks secret, and otherwise like any text. */

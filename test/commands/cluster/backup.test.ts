@@ -166,6 +166,25 @@ describe('a backup during a loss that is not accepted', () => {
   });
 });
 
+it('a secret that zkd 0.11.0 has stored as text stays in the backup, and out of the output', async () => {
+  for (const name of MEMBERS) {
+    const { labels = {} } = world.engine.container(name).spec;
+    const settings = { ...JSON.parse(labels['zkd.settings'] ?? ''), set: { 'api.key': 'hunter2' } };
+    Object.assign(labels, { 'zkd.settings': JSON.stringify(settings) });
+  }
+  const file = join(folder, 'zk.tar.gz');
+  const results = [
+    await runCommand('cluster:backup', [file, '--no-verify', '--json'], world),
+    await runCommand('cluster:backup:inspect', [file, '--json'], world),
+    await runCommand('cluster:restore', [file, 'copy', '--dry-run', '--json'], world),
+  ];
+  expect((await readBackup(file)).settings.set).toEqual({ 'api.key': 'hunter2' });
+  for (const { stdout, stderr } of results) {
+    expect(stdout, stderr).toContain('api.key');
+    expect(stdout + stderr).not.toContain('hunter2');
+  }
+});
+
 describe('the check of the files before a backup', () => {
   const backUp = () => runJson('cluster:backup', [join(folder, 'zk.tar.gz'), '--no-verify'], world);
   const recordOf = (member: string): string =>

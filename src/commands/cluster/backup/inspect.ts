@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { string as stringArg } from '@oclif/core/args';
-import { readBackup, type BackupManifest } from '../../../operations/data/index.js';
+import { readBackup, shownManifest, type BackupManifest } from '../../../operations/data/index.js';
 import { ZkdCommand } from '../../../cli/base/base-command.js';
 import { renderBackup } from '../../../cli/render/cluster/backup.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
@@ -24,7 +24,7 @@ export default class ClusterBackupInspect extends ZkdCommand<InspectResult> {
 
   async run(): Promise<InspectResult> {
     const { args } = await this.parse(ClusterBackupInspect);
-    const backup = await readBackup(args.file);
+    const backup = shownManifest(await readBackup(args.file));
     this.output.printReport(renderBackup(backup));
     this.output.suggestNext(cmd`zkd cluster restore ${args.file}`);
     return { file: args.file, sizeBytes: (await stat(args.file)).size, backup };

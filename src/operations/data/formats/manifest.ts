@@ -1,5 +1,6 @@
 /** The manifest describes a backup. It is the last file in the archive, so an archive without it is incomplete. */
 import {
+  concealOldSecrets,
   concealReleasedSecrets,
   DEFAULT_SETTINGS,
   omitReferences,
@@ -123,6 +124,11 @@ export function formatManifest(manifest: Omit<BackupManifest, 'version'>): Buffe
   const version = chooseVersion(manifest);
   const fields = { version, ...manifest, settings, ...(omittedSettings.length > 0 && { omittedSettings }) };
   return Buffer.from(`${JSON.stringify(fields, null, 2)}\n`);
+}
+
+/** Returns a manifest for output, in which the secrets that it has as text are references too. */
+export function shownManifest(manifest: BackupManifest): BackupManifest {
+  return { ...manifest, settings: concealOldSecrets(manifest.settings, manifest.cluster).settings };
 }
 
 export interface ParsedManifest {

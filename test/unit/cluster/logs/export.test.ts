@@ -42,6 +42,19 @@ const filesBelow = async (path: string): Promise<string[]> => {
 };
 
 describe('an export', () => {
+  it('omits the secrets that zkd 0.11.0 has stored as text', async () => {
+    const { spec } = world.engine.container('zkd-zk-1');
+    const settings = { set: { 'api.key': 'hunter2' }, javaOptions: '-Ddb.pw=hunter3 -Dplain=visible' };
+    Object.assign(spec.env ?? {}, { SERVER_JVMFLAGS: settings.javaOptions });
+    Object.assign(spec.labels ?? {}, {
+      'zkd.settings': JSON.stringify({ ...JSON.parse(spec.labels?.['zkd.settings'] ?? ''), ...settings }),
+      'zkd.undo': JSON.stringify({ revision: 1, values: { '--set api.key': 'hunter1' } }),
+    });
+    const { files } = await exported();
+    expect((await read('member-1/inspect.json')).match(/-Dplain=visible/g)).toHaveLength(2);
+    for (const file of files) expect(await read(file), file).not.toContain('hunter');
+  });
+
   it('contains and lists all files of every member', async () => {
     world.engine.log('zkd-zk-1', 'hello');
     world.engine.log('zkd-zk-1', 'trouble', 'stderr');
