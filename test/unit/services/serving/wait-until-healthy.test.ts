@@ -33,7 +33,7 @@ describe('a container that was notified of a new file', () => {
   });
 
   it('is not judged by a health check from the millisecond of the notification', () => {
-    const lastHealthCheck = { ...check(2), startedAt: new Date(notifiedAt).toISOString() };
+    const lastHealthCheck = { startedAt: new Date(notifiedAt).toISOString(), hasPassed: true };
     expect(evaluate({ health: 'healthy' }, { health: 'healthy', lastHealthCheck })).toBe('not-yet');
   });
 
