@@ -169,7 +169,7 @@ describe('a backup during a loss that is not accepted', () => {
 it('a secret that zkd 0.11.0 has stored as text stays in the backup, and out of the output', async () => {
   for (const name of MEMBERS) {
     const { labels = {} } = world.engine.container(name).spec;
-    const settings = { ...JSON.parse(labels['zkd.settings'] ?? ''), set: { 'api.key': 'hunter2' } };
+    const settings: unknown = { ...JSON.parse(labels['zkd.settings'] ?? ''), set: { 'api.key': 'hunter2' } };
     Object.assign(labels, { 'zkd.settings': JSON.stringify(settings) });
   }
   const file = join(folder, 'zk.tar.gz');

@@ -191,7 +191,7 @@ describe('an export of logs', () => {
     const folder = await ExportFolder.create(pathOf('logs'));
     await folder.write('containers/web-1.txt', 'started\n');
     await folder.finish({ cluster: 'zk' });
-    const index = JSON.parse(await readFile(pathOf('logs/export.json'), 'utf8'));
+    const index: unknown = JSON.parse(await readFile(pathOf('logs/export.json'), 'utf8'));
     expect(index).toEqual({ zkdExport: 2, cluster: 'zk', files: ['containers/web-1.txt', 'export.json'] });
     await expect(ExportFolder.check(folder.path)).resolves.toBeUndefined();
   });
