@@ -97,7 +97,7 @@ async function writeExport(
 }
 
 /** Finds the settings that zkd 0.11.0 has stored as text in labels and variables. It would hide too much of a log. */
-const OLD_SECRET_PATTERNS = matchValuesAfter('(?:key|pw)(?:=|":)');
+const OLD_SECRET_PATTERNS = [...matchValuesAfter('(?:key|pw)(?:=|":)'), /(?<=(?:key|pw)=)\S+/gi];
 
 class Exporter {
   readonly #folder: ExportFolder;

@@ -1,5 +1,6 @@
 /** Finds the settings that a restored ensemble has unless the user overrides them. */
 import {
+  concealOldSecrets,
   omitReferences,
   revealSecrets,
   SETTING_KEYS,
@@ -37,9 +38,11 @@ function isPassed(name: string, { set = {}, javaOptions }: ExplicitSettings): bo
 }
 
 function describeMissing(names: readonly string[], { javaOptions }: ExplicitSettings): string {
-  const message = `A backup contains no secrets. Pass these settings again, to this command or to "zkd cluster up": ${names.join(', ')}`;
-  if (!javaOptions || !names.some((name) => name.startsWith(JAVA_OPTIONS))) return message;
-  return `${message}. Also repeat the other Java options: ${javaOptions}`;
+  // The user's Java options replace all inherited ones, including the secrets that zkd 0.11.0 has stored as text.
+  const replaced = names.some((name) => name.startsWith(JAVA_OPTIONS)) ? { javaOptions } : {};
+  const { settings, omitted } = omitReferences(concealOldSecrets(replaced, '').settings);
+  const message = `A backup contains no secrets. Pass these settings again, to this command or to "zkd cluster up": ${[...names, ...omitted].join(', ')}`;
+  return settings.javaOptions ? `${message}. Also repeat the other Java options: ${settings.javaOptions}` : message;
 }
 
 /**

@@ -167,9 +167,10 @@ describe('a backup during a loss that is not accepted', () => {
 });
 
 it('a secret that zkd 0.11.0 has stored as text stays in the backup, and out of the output', async () => {
+  const custom = { set: { 'api.key': 'hunter2' }, javaOptions: '-Ddb.pw=hunter2 -Dx.password=other -Da=1' };
   for (const name of MEMBERS) {
     const { labels = {} } = world.engine.container(name).spec;
-    const settings: unknown = { ...JSON.parse(labels['zkd.settings'] ?? ''), set: { 'api.key': 'hunter2' } };
+    const settings: unknown = { ...JSON.parse(labels['zkd.settings'] ?? ''), ...custom };
     Object.assign(labels, { 'zkd.settings': JSON.stringify(settings) });
   }
   const file = join(folder, 'zk.tar.gz');
@@ -183,6 +184,7 @@ it('a secret that zkd 0.11.0 has stored as text stays in the backup, and out of 
     expect(stdout, stderr).toContain('api.key');
     expect(stdout + stderr).not.toContain('hunter2');
   }
+  expect(results.at(-1)?.stderr).toContain('--java-options -Ddb.pw. Also repeat the other Java options: -Da=1');
 });
 
 describe('the check of the files before a backup', () => {

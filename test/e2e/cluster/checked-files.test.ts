@@ -101,6 +101,12 @@ describe('one of three running members with a damaged log', () => {
     await expectZnodes(5);
   });
 
+  itInSoak('gets no advice to rebuild it from members that stop too', async () => {
+    await damageMember();
+    const { stderr } = await cluster('stop');
+    expect(stderr).toContain(`afterwards, see zkd cluster status ${name}`);
+  });
+
   itInSoak('is repaired by the command that its stop suggests', async () => {
     await damageMember();
     const { stderr } = await cluster('stop', '--member', '1');

@@ -75,8 +75,10 @@ export async function checkShutdown(
   const hasIntactQuorum = intact.length >= quorumOf(voters.length);
   const restarted = isRestart ? atRisk.map(({ id }) => id).filter((id) => ids.includes(id)) : [];
   if (force || (hasIntactQuorum && restarted.length === 0)) {
-    // A stopped server has nothing in memory, so a plain `up` could no longer repair it.
-    const fix = hasIntactQuorum
+    // A rebuild copies the data from a quorum of the other members. Those of a restart come back.
+    const remaining = intact.filter(({ id }) => isRestart === true || !ids.includes(id));
+    const canRebuild = remaining.length >= quorumOf(voters.length);
+    const fix = canRebuild
       ? advice`to fix this while the other members are running, run ${suggestRebuild(name, check)}`
       : advice`afterwards, see ${cmd`zkd cluster status ${name}`}`;
     for (const cause of causes) context.observer.warn(advice`${cause}; ${fix}`);

@@ -44,7 +44,7 @@ const filesBelow = async (path: string): Promise<string[]> => {
 describe('an export', () => {
   it('omits the secrets that zkd 0.11.0 has stored as text', async () => {
     const { spec } = world.engine.container('zkd-zk-1');
-    const settings = { set: { 'api.key': 'hunter2' }, javaOptions: '-Ddb.pw=hunter3 -Dplain=visible' };
+    const settings = { set: { 'api.key': 'hunter2' }, javaOptions: '-Ddb.pw=a,hunter3 -Dplain=visible' };
     Object.assign(spec.env ?? {}, { SERVER_JVMFLAGS: settings.javaOptions });
     Object.assign(spec.labels ?? {}, {
       'zkd.settings': JSON.stringify({ ...JSON.parse(spec.labels?.['zkd.settings'] ?? ''), ...settings }),
