@@ -19,6 +19,7 @@ import {
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import {
   describeLoneProfile,
+  findNamedTargets,
   parseKey,
   hasFile,
   planSingleDelivery,
@@ -35,7 +36,7 @@ import {
 import type { Engine } from '../../engine/index.js';
 import { hasReason, isInterruption, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { defaultNameOf, viewEngine } from '../../services/registry/index.js';
+import { defaultNameOf, viewEngine, type RegistryIdentity } from '../../services/registry/index.js';
 import { findReplicas } from '../../services/registry/replicas/index.js';
 import { declareSelf, readDeclaration } from '../../servers/sessions/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
@@ -119,7 +120,7 @@ Containers are updated one at a time, and each must be healthy again before the 
       // A container that is named as a target may have no service. The delivery says if it needs an agent.
       const need = { root: flags.registry, reportsAbsence: flags.service === undefined };
       const restarts = deliveries.some(({ after }) => after.kind === 'restart');
-      if (restarts && (await this.#mayHaveTargets(flags))) await this.ensureAgent(need);
+      if (restarts && (await this.#mayHaveTargets(flags, deliveries))) await this.ensureAgent(need);
       return this.#sync(flags, deliveries).catch((error: unknown) => {
         this.#printSkips();
         throw this.#withSkips(error);
@@ -127,10 +128,16 @@ Containers are updated one at a time, and each must be healthy again before the 
     });
   }
 
-  /** A single delivery to an unknown service fails, and must not leave an agent behind. */
-  async #mayHaveTargets(flags: SyncFlags): Promise<boolean> {
+  /** A single delivery to an unknown service or container fails, and must not leave an agent behind. */
+  async #mayHaveTargets(flags: SyncFlags, deliveries: readonly SelectedDelivery[]): Promise<boolean> {
     const { service: name, registry: root, watch } = flags;
-    if (name === undefined || watch) return true;
+    if (watch) return true;
+    if (name === undefined) {
+      const named = deliveries.flatMap(({ selector }) => (selector.kind === 'named' ? selector.targets : []));
+      const identify = async (): Promise<RegistryIdentity> => this.identity.read(await this.engine());
+      const { missing } = await this.#lookUp(flags, (context) => findNamedTargets(named, context, identify));
+      return missing.length === 0;
+    }
     const found = await this.#lookUp(flags, (context) => findReplicas(context.session, { root, name }, context));
     return found.containers.length + found.skipped.length > 0;
   }

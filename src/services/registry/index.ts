@@ -65,6 +65,7 @@ export {
 } from './records/ownership.js';
 export {
   describeOtherOwner,
+  findOtherOwner,
   findExclusion,
   ownerOf,
   findMismatch,

@@ -25,7 +25,6 @@ import {
 import { chooseFormat } from './earlier-deliveries.js';
 import { copyDeliveredFiles } from './hand-over.js';
 import { deliverIntoStoppedContainer } from './into-stopped-container.js';
-import { clusterOf } from './recipient.js';
 import { describeRejection, readRejection, rejectionPath } from './rejections.js';
 import { readStoredDeliveries, storeDelivery, type StoredDelivery } from './stored-deliveries.js';
 
@@ -150,15 +149,14 @@ function warnAboutSignal({ path, after }: PlannedFile, earlier: StoredDelivery, 
 }
 
 async function writeFile(
-  container: ContainerDetails,
+  { id, name }: ContainerDetails,
   { path, content, owner, isSecret }: PlannedFile,
   { service, timeoutMs }: StartFilesRequest,
   { engine, signal }: StartFilesContext,
 ): Promise<void> {
-  const { id, name } = container;
   const delivery = {
     container: id,
-    cluster: clusterOf(container),
+    selectedId: id,
     paths: [path],
     content: content.bytes,
     owner,

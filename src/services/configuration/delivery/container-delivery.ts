@@ -6,9 +6,9 @@ import type { ContainerFile, FileWithBackup } from './backup.js';
 import type { DeliveredPaths } from './delivered-paths.js';
 import type { Rejection } from './rejections.js';
 import type { ServingContext } from '../../serving/index.js';
-import type { Recipient } from './recipient.js';
+import type { RecipientQuery } from './recipient.js';
 
-export interface ContainerDelivery extends HealthTimeout, Recipient {
+export interface ContainerDelivery extends HealthTimeout, RecipientQuery {
   /** Absolute paths in the container. */
   readonly paths: readonly string[];
   readonly content: Buffer;

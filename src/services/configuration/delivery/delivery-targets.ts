@@ -11,7 +11,7 @@ import {
 } from '../../registry/index.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { compare } from '../../../runtime/compare.js';
-import { clusterOf, type Recipient } from './recipient.js';
+import type { Recipient } from './recipient.js';
 
 export type TargetSelector = { readonly kind: 'named'; readonly targets: readonly NamedTarget[] } | ServiceSelector;
 
@@ -124,7 +124,7 @@ function notRunningError(container: string, { state, labels }: ContainerSummary)
 
 const targetOf = (container: ContainerSummary, path: string, service: string | null): DeliveryTarget => ({
   container: container.name,
-  cluster: clusterOf(container),
+  selectedId: container.id,
   path,
   service,
   isHealthy: isHealthy(container),

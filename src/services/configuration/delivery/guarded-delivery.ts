@@ -16,11 +16,12 @@ function listPaths({ engine, roots, targets }: DeliveryRequest): string[] {
 }
 
 /** Stores a complete delivery to a service in its replicas, so that it can be repeated. */
-async function storeSettings(engine: Engine, { targets, roots, source, owner, after }: DeliveryRequest): Promise<void> {
+async function storeSettings(engine: Engine, request: DeliveryRequest): Promise<void> {
+  const { targets, roots, source, owner, after, identify } = request;
   const store = async (target: DeliveryTarget): Promise<void> => {
     const { service, path } = target;
     if (service === null) return;
-    const container = await findRecipient(engine, target);
+    const container = await findRecipient(engine, { ...target, identify });
     if (container) await storeDelivery(engine, container, { service, path, root: roots.root, source, owner, after });
   };
   const ignoreUnwritable = ignoreError('A read-only or removed container stores nothing, and needs the full command', {

@@ -1,13 +1,7 @@
 /** Resolves the names of targets. Every ensemble uses the same default names, and each name can change its owner. */
 import type { ZkdError } from '../../../errors.js';
-import {
-  defaultNameOf,
-  describeOtherOwner,
-  hasDefaultName,
-  preferOwnName,
-  type EngineView,
-} from '../../registry/index.js';
-import { otherOwnerError } from '../../registry/replicas/index.js';
+import { defaultNameOf, findOtherOwner, hasDefaultName, preferOwnName } from '../../registry/index.js';
+import { otherOwnerError, type LocalEngine } from '../../registry/replicas/index.js';
 import type { DeliveryRules } from './container-update.js';
 import { findNamedContainers, type FoundTargets, type NamedTarget } from './delivery-targets.js';
 
@@ -20,7 +14,7 @@ interface OwnTargets {
 /** Replaces default names with those of the ensemble's own containers. Calls `identify` only for such a name. */
 export async function selectOwnTargets(
   named: readonly NamedTarget[],
-  { containers }: EngineView,
+  { engine, view: { containers } }: LocalEngine,
   identify: DeliveryRules['identify'],
 ): Promise<OwnTargets> {
   const withDefaultName = containers.filter(hasDefaultName);
@@ -32,7 +26,7 @@ export async function selectOwnTargets(
   for (const { container, path } of named) {
     const ownName = preferOwnName(container, identity.cluster, containers);
     const holder = withDefaultName.find(({ name }) => name === ownName);
-    const owner = holder && describeOtherOwner(holder, identity);
+    const owner = holder && (await findOtherOwner(holder, identity, engine));
     if (holder && owner !== undefined) errors.set(ownName, otherOwnerError(holder, owner));
     else own.push({ container: ownName, path });
   }
@@ -42,10 +36,10 @@ export async function selectOwnTargets(
 /** Works like {@link findNamedContainers}, but a default name selects only a container of the ensemble itself. */
 export async function findNamedTargets(
   named: readonly NamedTarget[],
-  view: EngineView,
+  local: LocalEngine,
   identify: DeliveryRules['identify'],
 ): Promise<FoundTargets> {
-  const { own, errors } = await selectOwnTargets(named, view, identify);
-  const { targets, missing } = findNamedContainers(own, view);
+  const { own, errors } = await selectOwnTargets(named, local, identify);
+  const { targets, missing } = findNamedContainers(own, local.view);
   return { targets, missing: [...errors, ...missing] };
 }

@@ -48,7 +48,7 @@ export async function planDelivery(
   const { identify, roots } = request;
   const { targets, missing, skips } =
     selector.kind === 'named'
-      ? { ...(await findNamedTargets(selector.targets, view, identify)), skips: [] }
+      ? { ...(await findNamedTargets(selector.targets, { engine, view }, identify)), skips: [] }
       : await findServiceTargets(session, selector, roots.registry, { engine, view, identity: await identify() });
   request.onSkip?.(skips);
   const isMissingFatal = !allowsMissing && (selector.kind === 'named' || targets.length === 0);

@@ -28,7 +28,8 @@ export async function findStrandedTargets(
   { selector, roots, identify }: DeliverySpec,
 ): Promise<DeliveryTarget[]> {
   const stranded: DeliveryTarget[] = [];
-  const selection = selector.kind === 'named' ? await selectOwnTargets(selector.targets, view, identify) : undefined;
+  const selection =
+    selector.kind === 'named' ? await selectOwnTargets(selector.targets, { engine, view }, identify) : undefined;
   const ownSelector: TargetSelector = selection ? { kind: 'named', targets: selection.own } : selector;
   for (const target of findExitedTargets(ownSelector, view)) {
     const path = rejectionPath({ ...target, engine: view.engine, registry: roots.registry });

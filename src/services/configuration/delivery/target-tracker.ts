@@ -95,7 +95,7 @@ export class TargetTracker {
     const selector = this.#selector;
     const found =
       selector.kind === 'named'
-        ? await findNamedTargets(selector.targets, view, this.#identifyRegistry)
+        ? await findNamedTargets(selector.targets, { engine: this.#context.engine, view }, this.#identifyRegistry)
         : await this.#findInstances(selector, view);
     this.#track(found.targets);
     return found;

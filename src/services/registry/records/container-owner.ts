@@ -133,14 +133,15 @@ function findOtherNetworkOwner(
   return clusters.find((cluster) => networkName(cluster) === network);
 }
 
+const hasOnlyAddresses = ({ labels }: ContainerSummary): boolean =>
+  RUN_LABEL in labels && !(OWNER_LABEL.cluster in labels);
+
 /** Adds the neighbours that can reveal the owners of these containers. It makes no request if their labels suffice. */
 export async function withNeighbours<Selected extends SelectedRegistry>(
   selected: Selected,
   engine: Engine,
   containers: readonly ContainerSummary[],
 ): Promise<Selected> {
-  const hasOnlyAddresses = ({ labels }: ContainerSummary): boolean =>
-    RUN_LABEL in labels && !(OWNER_LABEL.cluster in labels);
   const doubtful = containers.filter(
     (container) => hasOnlyAddresses(container) || findDoubtfulNetwork(container, selected) !== undefined,
   );
@@ -150,4 +151,15 @@ export async function withNeighbours<Selected extends SelectedRegistry>(
     container.ports.length > 0 || networksOf(container).some((name) => networks.has(name));
   const all = await engine.listContainers({});
   return { ...selected, neighbours: await inspectAll(engine, all.filter(isReachable)) };
+}
+
+/** Works like {@link describeOtherOwner}, but also reads what a listing lacks, if the labels do not suffice. */
+export async function findOtherOwner(
+  container: ContainerSummary,
+  selected: SelectedRegistry,
+  engine: Engine,
+): Promise<string | undefined> {
+  if (!hasOnlyAddresses(container)) return describeOtherOwner(container, selected);
+  const details = await engine.findContainer(container.id);
+  return details && describeOtherOwner(details, await withNeighbours(selected, engine, [details]));
 }

@@ -6,6 +6,7 @@ import { APP_LABEL } from '../../../cluster/index.js';
 import type { ContainerSpec, ContainerSummary, Engine } from '../../../engine/index.js';
 import { BALANCER_PREFIX, readEnsembleBalancer } from './balancer-names.js';
 import { SERVICE_LABEL } from './labels.js';
+import { readServersLabel } from './ownership.js';
 
 type Labelled = Pick<ContainerSummary, 'name' | 'labels'>;
 
@@ -19,7 +20,8 @@ export const isInSeries = (name: string, series: string): boolean =>
 export function hasDefaultName({ name, labels }: Labelled): boolean {
   if (name === readEnsembleBalancer(labels)?.defaultName) return true;
   const service = labels[SERVICE_LABEL.service];
-  return APP_LABEL.cluster in labels && service !== undefined && isInSeries(name, service);
+  const cluster = labels[APP_LABEL.cluster] ?? readServersLabel(labels)?.cluster;
+  return cluster !== undefined && service !== undefined && isInSeries(name, service);
 }
 
 /** Returns the name that a replica or a balancer would have without the fallback, if it has a fallback name. */

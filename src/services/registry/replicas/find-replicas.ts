@@ -6,7 +6,7 @@ import { findSimilarWords } from '../../../runtime/text/similar-words.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { inspectAll } from '../../../servers/access/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import { belongsElsewhere, describeOtherOwner, withNeighbours } from '../records/container-owner.js';
+import { belongsElsewhere, describeOtherOwner, findOtherOwner, withNeighbours } from '../records/container-owner.js';
 import { isInstanceOf } from '../records/container-services.js';
 import { preferOwnName } from '../records/fallback-names.js';
 import type { EngineView, Registration } from '../records/join-containers.js';
@@ -83,7 +83,7 @@ export async function findLabelledReplicas(
     const owner = describeOtherOwner(container, selected);
     return { container: container.name, cause: owner === undefined ? UNCHECKED_OWNER : `it belongs to ${owner}` };
   });
-  const replicas = orNamedContainer({ service, containers, skipped, denied: [] }, undecided, local);
+  const replicas = await orNamedContainer({ service, containers, skipped, denied: [] }, undecided, local);
   const [named] = replicas.service === null ? replicas.containers : [];
   // An id cannot be the name of a service.
   if (named?.name !== service || (await isOwnInstance(named, root, local))) return replicas;
@@ -118,11 +118,11 @@ export const findNamedContainer = (name: string, { containers }: EngineView): Co
  * Selects the container with the name if that is no service. A container with the name of its own service is selected
  * too, if it is `undecided`: skipped only because its owner is unknown.
  */
-function orNamedContainer(
+async function orNamedContainer(
   replicas: Replicas & { readonly service: string },
   undecided: readonly ContainerSummary[],
-  { view, identity = {} }: LocalEngine,
-): Replicas {
+  { engine, view, identity = {} }: LocalEngine,
+): Promise<Replicas> {
   const { service, containers, skipped, denied } = replicas;
   const name = preferOwnName(service, identity.cluster, view.containers);
   const named = containers.length === 0 ? findNamedContainer(name, view) : undefined;
@@ -133,7 +133,7 @@ function orNamedContainer(
     service: null,
     containers: [named],
     skipped: skipped.filter(({ container }) => container !== named.name),
-    otherOwner: describeOtherOwner(named, identity),
+    otherOwner: await findOtherOwner(named, identity, engine),
     denied,
   };
 }

@@ -2,6 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { waitUntil } from '../../../../src/runtime/async/retry-until.js';
 import { balancerNameOf } from '../../../../src/services/registry/index.js';
+import { FakeAgentProcesses } from '../../../fakes/fake-agent-processes.js';
 import { useFakeHostPorts, useRefusedConnections } from '../../../fakes/fake-host-ports.js';
 import { runCommand } from '../../../support/run-command.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
@@ -100,6 +101,41 @@ describe('replicas', () => {
       send('SIGTERM');
       await watching;
     }
+  });
+
+  it('of another ensemble are not selected by their default names if an address has created them', async () => {
+    const { stdout } = await world.a.succeed('cluster:inspect --format {{.internalConnect}}');
+    const created = await world.a.run(`${RUN} --network zkd-a --connect ${stdout.trim()}`, world.engine, {});
+    expect(created.exitCode, created.stderr).toBe(0);
+    await world.b.succeed('config:set shop/mode live');
+    for (const line of ['config:sync shop --target web-1:/tmp/shop.env', 'containers:exec web-1 -- true']) {
+      const { exitCode, stderr } = await world.b.run(line);
+      expect([exitCode, stderr]).toEqual([3, expect.stringContaining('web-1 belongs to ensemble "a"')]);
+    }
+  });
+
+  it.each([
+    ['a', 9],
+    ['b', 0],
+  ] as const)('of ensemble %s take over a name during a delivery of b, which exits with %i', async (owner, code) => {
+    await world.engine.startContainer(await world.engine.createContainer({ name: 'web-1', image: 'web:1' }));
+    await world.b.succeed('config:set shop/mode live');
+    const replacing = world.before('writeFiles', async () => {
+      await world.engine.removeContainer('web-1', { force: true });
+      await world[owner].succeed(RUN);
+    });
+    const { exitCode, stderr } = await world.b.run('config:sync shop --target web-1:/tmp/shop.env', replacing);
+    const hasFile = (await world.engine.readFile('web-1', '/tmp/shop.env')) !== undefined;
+    expect([exitCode, hasFile], stderr).toEqual([code, owner === 'b']);
+  });
+
+  it('of another ensemble are refused by config sync before it starts an agent', async () => {
+    await world.a.succeed(RUN);
+    await world.b.succeed('config:set shop/mode live');
+    const agents = new FakeAgentProcesses();
+    const argv = ['shop', '--target', 'web-1:/tmp/shop.env', '--restart', '--cluster', 'b'];
+    const { exitCode, stderr } = await runCommand('config:sync', argv, world.b.ports, { agents });
+    expect([exitCode, stderr]).toEqual([3, expect.not.stringContaining('agent')]);
   });
 
   it('keep the format of their last delivery if config sync selects them by their default names', async () => {

@@ -31,7 +31,7 @@ async function start(name: string): Promise<string> {
 const deliver = (delivery: Partial<ContainerDelivery> = {}, through: Engine = engine) =>
   deliverIntoContainer(through, {
     container: 'app',
-    cluster: undefined,
+    selectedId: '',
     paths: [PATH],
     content: Buffer.from('new'),
     owner: {},
