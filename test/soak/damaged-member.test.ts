@@ -36,7 +36,9 @@ it('a container gets the data of the quorum, and stopped containers can still be
   };
   await succeed(['znode', 'create', '/kept', ...target]);
   await crash(first);
-  await execa('sh', ['-ec', await readSteps(target)]);
+  // The steps end with a note if the engine has unused volumes of another ZooKeeper.
+  const commands = (await readSteps(target)).match(/^docker .*/gm) ?? [];
+  await execa('sh', ['-ec', commands.join('\n')]);
   await succeed(['cluster', 'wait', ...target, '--timeout=100s']);
   expect(await docker('exec', first, 'bash', '-c', 'ls /datalog/damaged-*')).toMatch(/^log\./);
 
