@@ -112,6 +112,7 @@ export {
   findOwnName,
   hasDefaultName,
   hasFallbackName,
+  labelledCluster,
   mayBeDefaultName,
   preferOwnName,
   renameReplica,

@@ -156,7 +156,6 @@ async function writeFile(
 ): Promise<void> {
   const delivery = {
     container: id,
-    selectedId: id,
     paths: [path],
     content: content.bytes,
     owner,

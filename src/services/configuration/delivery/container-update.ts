@@ -121,7 +121,7 @@ async function readUpdate(
   group: readonly [DeliveryTarget, ...DeliveryTarget[]],
 ): Promise<ContainerUpdate> {
   const { engine, roots, source, isSecret } = request;
-  const [{ container, selectedId, isHealthy, isOutOfService = false, isHeld = false, isStopped = false }] = group;
+  const [{ container, cluster, isHealthy, isOutOfService = false, isHeld = false, isStopped = false }] = group;
   const unsaved: TargetRecord[] = [];
   const records = await Promise.all(
     group.map(async ({ path, service }) => {
@@ -135,7 +135,7 @@ async function readUpdate(
   const paths = group.map(({ path }) => path);
   return {
     container,
-    selectedId,
+    cluster,
     isHealthy,
     isOutOfService,
     isHeld,
@@ -161,7 +161,7 @@ const isRecorded = (records: readonly TargetRecord[], containerId: string, versi
 
 export function toContainerDelivery(
   request: DeliveryRequest,
-  { container, selectedId, records, outcome, isOutOfService }: ContainerUpdate,
+  { container, cluster, records, outcome, isOutOfService }: ContainerUpdate,
 ): ContainerDelivery {
   const { content, appliedVersions, owner, after, timeoutMs, isDefaultTimeout, isSecret, signal } = request;
   const notificationId = notificationIdOf(after);
@@ -172,7 +172,7 @@ export function toContainerDelivery(
     (isRecorded(records, containerId, content.version) && isNotified);
   return {
     container,
-    selectedId,
+    cluster,
     identify: request.identify,
     paths: outcome.paths,
     content: content.bytes,

@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import type { ContainerSummary } from '../../../engine/index.js';
 import { invalidValue, ZkdError } from '../../../errors.js';
 import {
+  labelledCluster,
   labelledService,
   effectiveHealth,
   mayBelongToService,
@@ -124,7 +125,7 @@ function notRunningError(container: string, { state, labels }: ContainerSummary)
 
 const targetOf = (container: ContainerSummary, path: string, service: string | null): DeliveryTarget => ({
   container: container.name,
-  selectedId: container.id,
+  cluster: labelledCluster(container.labels),
   path,
   service,
   isHealthy: isHealthy(container),

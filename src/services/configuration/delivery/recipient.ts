@@ -1,12 +1,12 @@
 /** Finds the container of a target again during a delivery. Another container may have taken over its name. */
 import type { ContainerDetails, Engine } from '../../../engine/index.js';
-import { findOtherOwner, type RegistryIdentity } from '../../registry/index.js';
+import { labelledCluster, type RegistryIdentity } from '../../registry/index.js';
 
 export interface Recipient {
   /** The container's name. If the container is replaced, the new container is found by the same name. */
   readonly container: string;
-  /** The id of the container that had the name when it was selected. */
-  readonly selectedId: string;
+  /** The managed ensemble of the container that had the name when it was selected. */
+  readonly cluster?: string;
 }
 
 export interface RecipientQuery extends Recipient {
@@ -14,13 +14,11 @@ export interface RecipientQuery extends Recipient {
   readonly identify?: () => Promise<RegistryIdentity>;
 }
 
-/** Returns the container that has the name now, unless it is a new one that belongs to another ZooKeeper. */
-export async function findRecipient(
-  engine: Engine,
-  { container: name, selectedId, identify }: RecipientQuery,
-): Promise<ContainerDetails | undefined> {
-  const container = await engine.findContainer(name);
-  if (!container || container.id === selectedId || !identify) return container;
-  const owner = await findOtherOwner(container, await identify(), engine);
-  return owner === undefined ? container : undefined;
+/** Returns the container that has the name now, unless its ensemble is neither the earlier nor the delivering one. */
+export async function findRecipient(engine: Engine, query: RecipientQuery): Promise<ContainerDetails | undefined> {
+  const container = await engine.findContainer(query.container);
+  const cluster = container && labelledCluster(container.labels);
+  if (cluster === undefined || cluster === query.cluster || !query.identify) return container;
+  const delivering = await query.identify();
+  return cluster === delivering.cluster ? container : undefined;
 }

@@ -16,12 +16,15 @@ export const fallbackName = (cluster: string, defaultName: string): string => `$
 export const isInSeries = (name: string, series: string): boolean =>
   name.startsWith(series) && /^-\d+(\.next)?$/.test(name.slice(series.length));
 
+/** Returns the managed ensemble for which zkd has created a replica or a balancer, by its name or by an address. */
+export const labelledCluster = (labels: Labelled['labels']): string | undefined =>
+  labels[APP_LABEL.cluster] ?? readServersLabel(labels)?.cluster ?? readEnsembleBalancer(labels)?.cluster;
+
 /** Whether a replica or a balancer of a managed ensemble has the name that any ensemble's would get. */
 export function hasDefaultName({ name, labels }: Labelled): boolean {
   if (name === readEnsembleBalancer(labels)?.defaultName) return true;
   const service = labels[SERVICE_LABEL.service];
-  const cluster = labels[APP_LABEL.cluster] ?? readServersLabel(labels)?.cluster;
-  return cluster !== undefined && service !== undefined && isInSeries(name, service);
+  return labelledCluster(labels) !== undefined && service !== undefined && isInSeries(name, service);
 }
 
 /** Returns the name that a replica or a balancer would have without the fallback, if it has a fallback name. */

@@ -129,6 +129,29 @@ describe('replicas', () => {
     expect([exitCode, hasFile], stderr).toEqual([code, owner === 'b']);
   });
 
+  it('of another ensemble that an id has selected get the file also after their replacement', async () => {
+    await world.a.succeed(RUN);
+    await world.b.succeed('config:set shop/mode live');
+    const replacing = world.before('writeFiles', async () => {
+      await world.engine.removeContainer('web-1', { force: true });
+      await world.a.succeed(RUN);
+    });
+    await world.b.succeed(`config:sync shop --target ${world.engine.container('web-1').id}:/tmp/shop.env`, replacing);
+    expect(await world.engine.readFile('web-1', '/tmp/shop.env')).toBeDefined();
+  });
+
+  it('that take over a name during a delivery get no file from a ZooKeeper that zkd cannot identify', async () => {
+    await world.engine.startContainer(await world.engine.createContainer({ name: 'web-1', image: 'web:1' }));
+    await world.b.succeed('config:set shop/mode live');
+    const replacing = world.before('writeFiles', async () => {
+      await world.engine.removeContainer('web-1', { force: true });
+      await world.a.succeed(RUN);
+    });
+    const line = 'config:sync shop --target web-1:/tmp/shop.env --connect elsewhere.test:2181';
+    expect(await world.b.run(line, replacing, {})).toMatchObject({ exitCode: 9 });
+    expect(await world.engine.readFile('web-1', '/tmp/shop.env')).toBeUndefined();
+  });
+
   it('of another ensemble are refused by config sync before it starts an agent', async () => {
     await world.a.succeed(RUN);
     await world.b.succeed('config:set shop/mode live');

@@ -31,7 +31,6 @@ async function start(name: string): Promise<string> {
 const deliver = (delivery: Partial<ContainerDelivery> = {}, through: Engine = engine) =>
   deliverIntoContainer(through, {
     container: 'app',
-    selectedId: '',
     paths: [PATH],
     content: Buffer.from('new'),
     owner: {},
