@@ -1,7 +1,7 @@
 /** Says why a container of a service does not get a delivered file. Pure. */
 import type { ContainerState, ContainerSummary } from '../../../engine/index.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
-import { UNKNOWN_OWNER } from '../../registry/replicas/index.js';
+import { MIN_ID_LENGTH, UNKNOWN_OWNER } from '../../registry/replicas/index.js';
 import { adviseOnRollout, BEING_REPLACED } from '../../serving/index.js';
 
 /** A container of the service that does not get the file. */
@@ -23,8 +23,6 @@ const CAUSE_BY_STATE: Readonly<Partial<Record<ContainerState, string>>> = {
   dead: 'the engine has failed to remove it',
 };
 
-const USE_TARGET = 'To include it, use --target';
-
 export const describePaused = ({ name }: ContainerSummary): Skip => ({
   container: name,
   cause: 'it is paused',
@@ -43,7 +41,8 @@ export const describeReplaced = ({ name }: ContainerSummary, service: string): S
 export function describeSkips(containers: readonly ContainerSummary[], excluded: ReadonlyMap<string, string>): Skip[] {
   return containers.map(({ id, name, state }) => {
     const cause = excluded.get(id) ?? CAUSE_BY_STATE[state] ?? UNKNOWN_OWNER;
-    // A container that is named as a target has to run.
-    return { container: name, cause, ...(state === 'running' && { remedy: USE_TARGET }) };
+    // The default name of another ensemble's container is refused, and a target has to run.
+    const remedy = `To include it, use --target with its id: ${id.slice(0, MIN_ID_LENGTH)}`;
+    return { container: name, cause, ...(state === 'running' && { remedy }) };
   });
 }

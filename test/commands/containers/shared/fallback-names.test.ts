@@ -52,6 +52,15 @@ describe('replicas', () => {
     expect(await world.engine.readFile('web-1', '/tmp/shop.env')).toBeDefined();
   });
 
+  it('of another ensemble get a file in the way that the warning about their skip suggests', async () => {
+    await world.a.succeed(RUN);
+    await world.b.succeed('config:set shop/mode live');
+    const { stderr } = await world.b.run('config:sync shop --service web --path /tmp/shop.env');
+    const [, id] = /web-1 is skipped.* use --target with its id: (\w+)/.exec(stderr) ?? [];
+    await world.b.succeed(`config:sync shop --target ${id}:/tmp/shop.env`);
+    expect(await world.engine.readFile('web-1', '/tmp/shop.env')).toBeDefined();
+  });
+
   it('are told apart by config sync if only an address selects the ensemble', async () => {
     await world.a.succeed(RUN);
     await world.b.succeed(RUN.replace('2', '1'));
