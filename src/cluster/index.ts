@@ -145,7 +145,7 @@ export {
   readUserFolder,
 } from './actions/users/container-user.js';
 export { findSettingsOfVolumes } from './observe/volume-settings.js';
-export type { RestoreMark } from './model/record.js';
+export { readRecord, type RestoreMark } from './model/record.js';
 export { readSuperUserAccess } from './actions/users/super-credential.js';
 export { heal, type HealResult } from './actions/lifecycle/heal.js';
 export { FAULT_ROLES, MEMBER_FAULTS, type FaultTarget } from './model/fault.js';

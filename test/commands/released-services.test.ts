@@ -107,15 +107,21 @@ describe.each(releasesWith('worker.json'))('a worker of %s', (release) => {
     expect(record && appliedFormatOf(record)).toBe('dotenv');
   });
 
-  it('has an automatic agent, whose lease has the version that zkd writes', async () => {
+  it('has an automatic agent, whose lease is older than the one that zkd writes', async () => {
     const server = new FakeZooKeeper();
     const lease = findZnode(znodes, '/zkd/agents/');
     server.put(lease.path, { data: lease.data });
     const session = await openFakeSession(server);
     const agent = await findAgent(session, ENGINE_ID, '/docker');
-    expect(agent).toMatchObject({ state: 'running', isUserManaged: false, rules: { cluster: 'oldshop' } });
-    const { path } = await acquireAutomaticLease(session, '/lease', new AbortController().signal, { startedAt: '8' });
-    expect(JSON.parse(server.text(path) ?? '')).toMatchObject({ version: 2, isAutomatic: true, startedAt: '8' });
+    expect(agent).toMatchObject({ state: 'running', givesWay: true, rules: { cluster: 'oldshop', isAutomatic: true } });
+    const { path } = await acquireAutomaticLease(
+      session,
+      '/lease',
+      new AbortController().signal,
+      { startedAt: '8' },
+      undefined,
+    );
+    expect(JSON.parse(server.text(path) ?? '')).toMatchObject({ version: 3, isAutomatic: true, startedAt: '8' });
   });
 });
 

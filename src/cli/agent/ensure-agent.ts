@@ -5,7 +5,12 @@ import { isInterruption, messageOf } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { advice } from '../../runtime/text/suggestion.js';
 import { AgentStore, identifyEngine, startDetachedAgent } from '../../services/registry/detached/index.js';
-import { findAgent, networkFilter, startAgentCommand, type AgentPresence } from '../../services/registry/index.js';
+import {
+  findAgent,
+  findObstacleToRepeat,
+  startAgentCommand,
+  type AgentPresence,
+} from '../../services/registry/index.js';
 import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { asEnsemble, connectStringOf, type Target } from '../target/target.js';
 import type { AgentHost, AgentRequest } from './agent-host.js';
@@ -72,27 +77,33 @@ async function checkAgent(check: Check, host: AgentHost): Promise<AgentPresence>
   const engine = await host.targets.context.engine();
   if (cluster === undefined) {
     const agent = await findAgent(session, (await engine.identify()).id, root);
-    if (agent.state === 'absent') reportAbsence(agent, check, host);
+    if (agent.state === 'absent') await reportAbsence(agent, check, host);
     return agent;
   }
   const store = new AgentStore(host.context.env, await host.context.loadAgentProcesses());
   const { agent, isReconnecting } = await findLiveAgent({ ...check, cluster }, { ...host, engine, store });
   if (agent.state !== 'absent' || isReconnecting) return agent;
   const { network, isOnSwarm } = await readInternalAccess(engine, cluster);
-  const isEligible = !isOnSwarm && (check.network ?? network) === network && mayStart(host, store);
-  const hasStarted =
-    isEligible && !agent.isUserManaged && (await tryStart({ ...check, cluster, network }, host, store));
-  if (isEligible && agent.isUserManaged)
-    host.output.printInfo('zkd does not start an agent by itself, because you have run your own for this registry');
-  // A swarm needs an agent on each host, whose containers are on other networks.
-  if (!hasStarted)
-    reportAbsence(agent, { ...check, network: isOnSwarm ? undefined : (check.network ?? network) }, host);
+  // Stored rules select the containers themselves, on whichever network.
+  const isOnNetwork = agent.stored !== undefined || (check.network ?? network) === network;
+  const isEligible = !isOnSwarm && isOnNetwork && canStart(host, store);
+  const obstacle = agent.stored && findObstacleToRepeat(agent.stored, cluster);
+  const mayStart = isEligible && !host.isDeclined;
+  if (mayStart && obstacle !== undefined)
+    host.output.printInfo(`zkd does not start an agent by itself, because ${obstacle}`);
+  else if (mayStart && (await tryStart({ ...check, cluster, network }, host, store))) return agent;
+  const needsOwnAgent = !isEligible || !host.isDeclined;
+  await reportAbsence(
+    agent,
+    { ...check, network: isOnSwarm ? undefined : (check.network ?? network), needsOwnAgent },
+    host,
+  );
   return agent;
 }
 
-function mayStart({ isDeclined, context, targets }: AgentHost, { processes }: AgentStore): boolean {
+function canStart({ context, targets }: AgentHost, { processes }: AgentStore): boolean {
   // The user has not confirmed any change on a protected remote yet.
-  if (isDeclined || targets.selection.remote?.isProtected) return false;
+  if (targets.selection.remote?.isProtected) return false;
   return context.platform !== 'win32' && !processes.isMainProcess();
 }
 
@@ -137,17 +148,27 @@ async function start(subject: AgentSubject, host: AgentHost, store: AgentStore):
   if (changed) output.printInfo(`Started an agent for ensemble "${cluster}" in the background (process ${pid})`);
 }
 
-function reportAbsence(
+async function reportAbsence(
   agent: AgentPresence,
-  { root, network, reportsAbsence, target }: AgentRequest,
-  { output }: AgentHost,
-): void {
+  {
+    root,
+    cluster,
+    network,
+    needsOwnAgent,
+    reportsAbsence,
+    session,
+    target,
+  }: Check & { readonly needsOwnAgent?: boolean },
+  { output, targets }: AgentHost,
+): Promise<void> {
   if (reportsAbsence) return;
-  const filter = agent.isUserManaged || network === undefined ? agent.filter : networkFilter([network]);
+  const engine = await targets.context.engine();
+  const containers = cluster === undefined ? [] : await engine.listContainers({});
   // The command's own target may lack the chroot, as that of `cluster start` does.
   const selected = connectStringOf(target);
-  const connect = selected?.chroot ? formatConnectString(selected) : undefined;
-  const command = startAgentCommand(filter, { root, connect });
+  const targetFlags = selected?.chroot ? ['--connect', formatConnectString(selected)] : [];
+  const { chroot } = session;
+  const command = startAgentCommand(agent, { root, chroot, cluster, containers, network, targetFlags, needsOwnAgent });
   output.printWarningOnce(
     advice`No agent is running, so nothing will be registered in ${root}. To start one: ${command}`,
   );

@@ -46,7 +46,7 @@ export async function findLiveAgent(query: AgentQuery, context: QueryContext): P
   }
   const [{ id }] = await Promise.all([engine.identify(), session.sync('/')]);
   let agent = await findAgent(session, id, root);
-  if (mayReplace && agent.state === 'running' && !agent.isUserManaged) {
+  if (mayReplace && agent.state === 'running' && agent.givesWay) {
     // The lease of a killed agent lasts until its session expires, even across a restart of the servers.
     await removeAutomaticHolders(
       session,

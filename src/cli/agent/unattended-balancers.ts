@@ -1,10 +1,9 @@
 /** Finds the balancers whose managed ensemble has no agent, for `lb ls`. */
 import { isInterruption } from '../../errors.js';
-import { readInternalAccess } from '../../cluster/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { advice, type Advice } from '../../runtime/text/suggestion.js';
 import type { Balancer } from '../../services/balancer/index.js';
-import { findAgent, networkFilter, startAgentCommand } from '../../services/registry/index.js';
+import { findAgent, startAgentCommand } from '../../services/registry/index.js';
 import type { Targets } from '../target/targets.js';
 import { withBriefSession } from './brief-session.js';
 import { ensembleTarget } from './ensemble-target.js';
@@ -52,8 +51,8 @@ async function checkRegistry(
   const { id } = await engine.identify();
   const agent = await withBriefSession(ensembleTarget(cluster), context, (session) => findAgent(session, id, root));
   if (agent.state !== 'absent') return undefined;
-  const { network, isOnSwarm } = await readInternalAccess(engine, cluster);
-  const filter = agent.isUserManaged || isOnSwarm ? agent.filter : networkFilter([network]);
-  const command = startAgentCommand(filter, { root, cluster });
+  const containers = await engine.listContainers({});
+  const targetFlags = ['--cluster', cluster];
+  const command = startAgentCommand(agent, { root, chroot: null, cluster, containers, targetFlags });
   return advice`No agent is running to update the servers of ${names.join(', ')}. To start one: ${command}`;
 }

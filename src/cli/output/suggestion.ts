@@ -35,9 +35,16 @@ export function renderSuggestion(suggestion: Suggestion, target: CommandTarget):
   if (typeof suggestion === 'string') return [suggestion];
   const hasTwoSides = sidesOf(withImplied(target)).length > 1;
   if (hasTwoSides && suggestion.commands.some(changesOneSide)) return [];
-  const kept = keepDryRun(suggestion, target);
+  const usable = needsAccessFlags(target) ? suggestion.mapCommands((words) => words.fallback ?? words) : suggestion;
+  const kept = keepDryRun(usable, target);
   const sides = [0, 1].map((side) => kept.mapCommands((command) => addTarget(command, target, side)));
   return [...new Set(sides.flatMap(startWithDryRun).map(String))];
+}
+
+/** Whether the name of an ensemble is not enough to reach the target. */
+function needsAccessFlags(target: CommandTarget): boolean {
+  const flags = withImplied(target);
+  return remoteOf(flags, target) !== undefined || ACCESS_FLAGS.some((name) => flags[name] !== undefined);
 }
 
 /** A suggestion that repeats a failed dry run must change nothing when it is pasted, also in its other commands. */

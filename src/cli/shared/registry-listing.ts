@@ -2,7 +2,6 @@
 import type { ZkdError } from '../../errors.js';
 import {
   listRegistrations,
-  startAgentCommand,
   type EngineView,
   type Explanation,
   type Registrations,
@@ -37,8 +36,8 @@ export function reportProblems({ warnings, denied }: Pick<Registrations, 'warnin
 }
 
 /** Adds the unregistered containers to an error, and suggests an agent if they have none. */
-export function withExplanation(error: ZkdError, { unregistered, agent, filter }: Explanation): ZkdError {
+export function withExplanation(error: ZkdError, { unregistered, startAgent }: Explanation): ZkdError {
   if (unregistered.length === 0) return error;
-  const startAgent = agent === 'absent' ? [startAgentCommand(filter)] : [];
-  return error.with({ suggestions: [...startAgent, ...error.suggestions], details: { unregistered } });
+  const suggestions = startAgent ? [startAgent, ...error.suggestions] : error.suggestions;
+  return error.with({ suggestions, details: { unregistered } });
 }

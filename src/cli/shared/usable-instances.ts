@@ -94,8 +94,8 @@ export class InstanceCheck {
   async #explain(session: ZooKeeperSession, listing: RegistryListing): Promise<void> {
     this.#explanation = await this.#reader.explain(session, listing);
     this.#explainedAtMs = performance.now();
-    const { agent, unregistered, filter } = this.#explanation;
-    const needsAgent = agent === 'absent' && unregistered.length > 0;
-    if (this.#requirement.isWaiting && needsAgent) this.#reader.output.printWarningOnce(describeAgentWait(filter));
+    const { unregistered, startAgent } = this.#explanation;
+    if (this.#requirement.isWaiting && startAgent && unregistered.length > 0)
+      this.#reader.output.printWarningOnce(describeAgentWait(startAgent));
   }
 }

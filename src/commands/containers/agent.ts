@@ -175,6 +175,7 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
       resyncMs,
       onExit,
       hostAddress,
+      isHostAddressDerived: flags['host-address'] === undefined,
       tags: repeatedValues(flags.tag),
       filter: toFilter(flags.filter ?? []),
     };

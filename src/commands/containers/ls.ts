@@ -9,7 +9,6 @@ import { readListing } from '../../cli/shared/registry-listing.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import {
-  startAgentCommand,
   viewEngine,
   withTags,
   type LocalLookups,
@@ -71,7 +70,7 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
     if (operands) await this.output.writeChunks([operands]);
     else await this.output.printList(rows, result, view, flags.output);
     this.output.explainIfEmpty(rows, describeEmptyRegistry(listing, query, tags));
-    if (needsAgent({ ...listing, rows })) this.output.suggestNext(startAgentCommand(listing.filter));
+    if (listing.startAgent && needsAgent({ ...listing, rows })) this.output.suggestNext(listing.startAgent);
     return result;
   }
 

@@ -7,7 +7,10 @@
 import { asShellWord } from './encode-text.js';
 
 /** A program and its arguments, or only arguments, unquoted. */
-export type CommandLine = readonly string[];
+export type CommandLine = readonly string[] & {
+  /** The command to show instead if the target needs a remote or flags for a login, which this one does not accept. */
+  readonly fallback?: readonly string[];
+};
 
 /** What a suggestion is about. Code uses this to find it, because its wording may change. */
 export type AdviceKind = 'credentials' | 'applications' | 'introduction' | 'data-replacement';
@@ -77,6 +80,10 @@ export function cmd(template: TemplateStringsArray, ...values: readonly (Argumen
   }
   return new Advice([words]);
 }
+
+/** Returns the first command, with the second as its {@link CommandLine.fallback}. */
+export const withFallback = (command: Advice, { commands: [fallback] }: Advice): Advice =>
+  command.mapCommands((words) => Object.assign([...words], { fallback }));
 
 /** Builds text around commands: advice`To keep the data: ${cmd`zkd cluster stop ${name}`}`. */
 export function advice(template: TemplateStringsArray, ...values: readonly (Suggestion | number)[]): Advice {

@@ -3,21 +3,15 @@ export { addressHolders, type AddressHolders } from './records/address-holders.j
 export { ADVERTISE_MODES } from './records/advertise.js';
 export { runAgent, type AgentContext, type AgentRules } from './agent/agent.js';
 export type { AgentLogEntry } from './agent/agent-log.js';
-export { findFilterMismatch, networkFilter, parseFilterTerm, toFilter } from './records/container-filter.js';
+export { findFilterMismatch, parseFilterTerm, toFilter } from './records/container-filter.js';
 export { describeLostNetwork } from './records/lost-network.js';
 export { classifyContainer, describeContainerState, hasStopped, findStateProblem } from './records/container-state.js';
 export { isInstanceOf, listServices } from './records/container-services.js';
 export { ContainerObserver, STOP_GRACE_MS } from './agent/container-observer.js';
 export { readDrift, type Drift } from './agent/drift.js';
-export {
-  claimsAddresses,
-  describeAgentWait,
-  findAgent,
-  hasClaimingAgent,
-  startAgentCommand,
-  suggestFilter,
-  type AgentPresence,
-} from './agent/running-agent.js';
+export { claimsAddresses, findAgent, hasClaimingAgent, type AgentPresence } from './agent/running-agent.js';
+export { describeAgentWait, startAgentCommand } from './agent/agent-advice.js';
+export { findObstacleToRepeat } from './agent/stored-rules.js';
 export { removeAutomaticHolders } from './agent/automatic-lease.js';
 export {
   explainUnregistered,

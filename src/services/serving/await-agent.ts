@@ -10,7 +10,6 @@ import {
   findLeaseHolder,
   findMismatch,
   startAgentCommand,
-  suggestFilter,
 } from '../registry/index.js';
 import { POLL_INTERVAL_MS, type ServingContext } from './instance.js';
 
@@ -43,11 +42,18 @@ export async function awaitAgent(
   context: ServingContext,
   toError: (suggestions: readonly Suggestion[]) => ZkdError,
 ): Promise<void> {
-  const { engine, session, root, observer, signal, timeoutMs } = context;
+  const { engine, session, root, cluster, observer, signal, timeoutMs } = context;
   if (await isAgentRunning(context)) return;
   const agent = await findAgent(session, (await engine.identify()).id, root);
-  const filter = suggestFilter(agent, [container]);
-  observer.warn(describeAgentWait(filter));
+  const containers = await engine.listContainers({});
+  const command = startAgentCommand(agent, {
+    root,
+    chroot: session.chroot,
+    cluster,
+    containers,
+    unregistered: [container],
+  });
+  observer.warn(describeAgentWait(command));
   if (await waitUntil(() => isAgentRunning(context), { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
-  throw toError([startAgentCommand(filter)]);
+  throw toError([command]);
 }

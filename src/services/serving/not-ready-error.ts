@@ -18,7 +18,6 @@ import {
   readAgentView,
   type MissingRecord,
   startAgentCommand,
-  suggestFilter,
   type AgentPresence,
   describeContainerState,
   findStateProblem,
@@ -69,10 +68,12 @@ export async function notReadyError(
   const { registrations } = listing;
   const view = await viewEngine(engine);
   const agentView = await readAgentView(session, view, { root });
-  const filter = suggestFilter(
-    agentView.agent,
-    view.containers.filter(({ id }) => containers.includes(id)),
-  );
+  const startAgent = startAgentCommand(agentView.agent, {
+    root,
+    chroot: session.chroot,
+    containers: view.containers,
+    unregistered: view.containers.filter(({ id }) => containers.includes(id)),
+  });
   const explained = await Promise.all(
     containers.map(async (id) => {
       const container = await engine.findContainer(id);
@@ -100,7 +101,7 @@ export async function notReadyError(
   const code = explained.some(({ hasFailed }) => hasFailed) ? 'negative' : 'timeout';
   return new ZkdError(code, [`The containers of service "${service}" ${summary}`, ...lines].join('\n'), {
     suggestions: [
-      ...(chooseRemedies(kinds, { ...agentView.agent, filter }) ?? remedies),
+      ...(chooseRemedies(kinds, agentView.agent, startAgent) ?? remedies),
       cmd`zkd containers ls ${service}`,
     ],
     details: { service, lacking: unregistered },
@@ -110,11 +111,12 @@ export async function notReadyError(
 /** Returns the remedies if the cause lies with the agent. */
 function chooseRemedies(
   kinds: readonly (MissingRecord['kind'] | undefined)[],
-  { state, filter }: AgentPresence,
+  { state }: AgentPresence,
+  startAgent: Suggestion,
 ): Suggestion[] | undefined {
   if (kinds.includes('filtered'))
     return ['Give the containers what the filter requires, or start the agent with another --filter'];
-  return state === 'absent' && kinds.includes('unwritten') ? [startAgentCommand(filter)] : undefined;
+  return state === 'absent' && kinds.includes('unwritten') ? [startAgent] : undefined;
 }
 
 /** Returns the last line of a health check that keeps the container out of service, or undefined if none does. */

@@ -2,7 +2,13 @@
 import type { ContainerDetails } from '../../engine/index.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { explainMissing, readAgentView, describeAgentWait, suggestFilter, effectiveHealth } from '../registry/index.js';
+import {
+  explainMissing,
+  readAgentView,
+  describeAgentWait,
+  startAgentCommand,
+  effectiveHealth,
+} from '../registry/index.js';
 import { causeOf, type AwaitedService, type Listing } from './not-ready-error.js';
 
 /** The time between two searches. It is also what an agent gets to remove an old record, or to write a new one. */
@@ -27,10 +33,11 @@ export class WaitObstacles {
     this.#searchedAtMs = performance.now();
     const { root, service } = this.awaited;
     const agentView = await readAgentView(this.session, view, { root });
+    const missingAgent = { root, chroot: this.session.chroot, containers: view.containers, unregistered: unready };
     for (const container of unready) {
       const record = registrations.find((registration) => registration.container?.id === container.id);
       if (!record && agentView.agent.state === 'absent')
-        this.warn(describeAgentWait(suggestFilter(agentView.agent, [container])));
+        this.warn(describeAgentWait(startAgentCommand(agentView.agent, missingAgent)));
       const missing = explainMissing(container, registrations, agentView).find((entry) => entry.service === service);
       this.hasExcluded ||= missing?.kind === 'filtered' && agentView.agent.state === 'running';
       const isStarting = container.state !== 'running' || effectiveHealth(container) === 'starting';

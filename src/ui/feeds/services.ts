@@ -2,7 +2,7 @@
 import { describeEmptyRegistry } from '../../cli/render/services/empty-registry.js';
 import { listContainers, needsAgent } from '../../cli/shared/container-listing.js';
 import { listBalancers } from '../../services/balancer/index.js';
-import { DEFAULT_ROOT, startAgentCommand, viewEngine, type LocalLookups } from '../../services/registry/index.js';
+import { DEFAULT_ROOT, viewEngine, type LocalLookups } from '../../services/registry/index.js';
 import type { UiContext } from '../context.js';
 import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -36,8 +36,7 @@ async function readInstances(service: string | undefined, stopped: StoppedContai
   return {
     rows: await Promise.all(listing.rows.map((row) => withCells(row, session, context))),
     explanation: empty?.explanation ?? null,
-    // The flags of `zkd ui` do not select the root for another command.
-    suggestions: suggestsAgent ? renderSuggestions([startAgentCommand(listing.filter, { root })]) : [],
+    suggestions: suggestsAgent && listing.startAgent ? renderSuggestions([listing.startAgent]) : [],
   };
 }
 

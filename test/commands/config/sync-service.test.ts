@@ -54,7 +54,7 @@ describe('a delivery that restarts replicas behind a balancer', () => {
     await agent.stop('SIGTERM');
     const result = await zkd(`${SYNC} --restart --health-timeout 3s`);
     expect(result.exitCode).toBe(12);
-    expect(suggestionsOf(result)).toContain('zkd containers agent --explicit --detach --cluster zk');
+    expect(suggestionsOf(result)).toContain('zkd cluster start zk');
     expect(await servedColors()).toEqual(['', '']);
   });
 });

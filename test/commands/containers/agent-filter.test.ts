@@ -53,8 +53,11 @@ describe('an agent with a filter', () => {
   it('says that it changes or clears the stored filter, but not in a repetition', async () => {
     await once(FILTER);
     expect(JSON.parse(world.znodes.blue.text(leasePath) ?? '')).toEqual({
+      version: 2,
       cluster: 'blue',
       filter: ['network=zkd-blue'],
+      isExplicit: true,
+      customFlags: [],
     });
     expect((await once(FILTER)).stderr).not.toContain('last agent');
     expect((await once('--dry-run')).stderr).toContain('clears it');
@@ -131,9 +134,12 @@ describe('the stored filter', () => {
     'containers:run --service api --port 80 --wait --timeout 100ms web:1',
     'containers:rollout api --image web:2 --order stop-first --timeout 100ms',
   ])('is repeated in each agent command that "%s" suggests', async (line) => {
+    await once(`${FILTER} --tag canary`);
     await succeed('containers:run --service api --port 80 web:1');
     const commands = (await run(line)).stderr.match(/zkd containers agent .*/g);
-    expect(new Set(commands)).toEqual(new Set([`zkd containers agent --explicit --detach ${FILTER} --cluster blue`]));
+    expect(new Set(commands)).toEqual(
+      new Set([`zkd containers agent --explicit --detach ${FILTER} --tag TAG --cluster blue`]),
+    );
   });
 });
 

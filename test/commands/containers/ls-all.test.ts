@@ -46,7 +46,7 @@ describe('containers ls --all', () => {
       ['web', '-', '-', 'stopped', 'web:1', 'exited', '-', '-', containing('not registered: it is not running')],
     ]);
     expect(stderr).not.toContain('Warning');
-    expect(stderr).toContain('next: zkd containers agent --explicit --detach');
+    expect(stderr).toContain('next: zkd cluster start zk');
   });
 
   it('shows only the container with the given name', async () => {

@@ -149,8 +149,11 @@ describe('containers run, if it cannot start an agent,', () => {
     expect(world.znodes.requests.filter(({ method }) => /^(create|set|transact)/.test(method))).toEqual([]);
   });
 
-  it.each(['--json', '--wait --timeout 100ms'])("names the agent's command in a warning with %s", async (flags) => {
-    expect((await run(`${flags} nginx:1.28`)).stderr).toMatch(new RegExp(`Warning: No agent.*${START_AGENT}`));
+  it.each([
+    ['--json', START_AGENT],
+    ['--wait --timeout 100ms', 'zkd cluster start zk'],
+  ])('names a command in a warning with %s', async (flags, command) => {
+    expect((await run(`${flags} nginx:1.28`)).stderr).toMatch(new RegExp(`Warning: No agent.*${command}`));
   });
 
   it('suggests the list once an agent runs', async () => {

@@ -772,10 +772,7 @@ describe('containers run --wait', () => {
     expect(document).toMatchObject({
       error: {
         message: expect.stringContaining('were not all registered within 500 ms\n  web-2: it is unhealthy') as string,
-        suggestions: [
-          'zkd containers agent --explicit --detach --filter network=zkd-zk --cluster zk',
-          'zkd containers ls web',
-        ],
+        suggestions: ['zkd cluster start zk', 'zkd containers ls web'],
         details: {
           lacking: [
             { container: 'web-2', cause: 'it is unhealthy' },

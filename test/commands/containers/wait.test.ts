@@ -40,7 +40,7 @@ describe('containers wait', () => {
     const { exitCode, stderr } = await world.run('containers:wait web');
     expect(exitCode).toBe(7);
     expect((performance.now() - startedAt) / 1000).toBeCloseTo(60, -1);
-    expect(stderr).toContain('zkd containers agent');
+    expect(stderr).toContain('zkd cluster start zk');
   });
 
   it('waits for one container by its name', async () => {

@@ -68,7 +68,7 @@ describe("the log of the CI guide's job", () => {
     const withoutAgent = await runScript(`${findStep('containers run')} --no-agent --timeout 1s`);
     broken.add(findStep('containers run'));
     expect(withoutAgent.exitCode).toBe(7);
-    expect(withoutAgent.log).toMatch(/Warning: No agent is running.*containers agent --explicit --detach[^]*Error: /);
+    expect(withoutAgent.log).toMatch(/Warning: No agent is running.*zkd cluster start [^]*Error: /);
     await removeService();
 
     await writeFile('app.env', 'STRIPE_API_KEY=hidden-1\nDB_PASS=hidden-2\nAUTH_TOKEN=hidden-3\n');

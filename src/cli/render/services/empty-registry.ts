@@ -3,7 +3,6 @@ import { cmd } from '../../../runtime/text/suggestion.js';
 import {
   DEFAULT_ROOT,
   describeTags,
-  startAgentCommand,
   type ContainerRow,
   type Explanation,
   type RegistryQuery,
@@ -11,7 +10,7 @@ import {
 import type { EmptyList } from '../common/empty-list.js';
 import { listPaths } from '../znode/znode.js';
 
-export interface EmptyRegistry extends Pick<Explanation, 'agent' | 'filter'> {
+export interface EmptyRegistry extends Pick<Explanation, 'agent' | 'startAgent'> {
   /** The rows before the tags have excluded any. */
   readonly rows: readonly ContainerRow[];
   /** The services that have instances, if the requested name may be mistyped. */
@@ -19,7 +18,7 @@ export interface EmptyRegistry extends Pick<Explanation, 'agent' | 'filter'> {
 }
 
 export function describeEmptyRegistry(
-  { rows, otherServices, agent, filter }: EmptyRegistry,
+  { rows, otherServices, agent, startAgent }: EmptyRegistry,
   { root, service }: RegistryQuery,
   tags: readonly string[],
 ): EmptyList {
@@ -31,7 +30,7 @@ export function describeEmptyRegistry(
   if (otherServices.length > 0) return { explanation: `${finding}. These services exist: ${listPaths(otherServices)}` };
   switch (agent) {
     case 'absent':
-      return { explanation: `${finding}, and no agent is running`, next: startAgentCommand(filter) };
+      return { explanation: `${finding}, and no agent is running`, next: startAgent };
     case 'running':
       return { explanation: `${finding} yet. To start some, see "zkd containers run --help"` };
     case 'unknown':

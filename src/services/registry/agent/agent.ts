@@ -16,10 +16,10 @@ import { AgentLog, type AgentLogEntry } from './agent-log.js';
 import { ContainerObserver, STOP_GRACE_MS } from './container-observer.js';
 import { followEngine } from './follow-engine.js';
 import { readAgentRecords, RecordReconciler, type RecordChange } from './record-reconciler.js';
-import { acquireAutomaticLease, isAutomaticHolder, rejectOnSuccessor } from './automatic-lease.js';
+import { acquireAutomaticLease, isAutomaticHolder, readRulesToRepeat, rejectOnSuccessor } from './automatic-lease.js';
 import { agentLeasePath, acquireLease, type LeaderLease } from './leader-lease.js';
 import { describeOtherFilter, findAgent, leaseDetailsOf } from './running-agent.js';
-import { createStoredRules, writeStoredRules } from './stored-rules.js';
+import { createStoredRules, writeStoredRules, type StoredRules } from './stored-rules.js';
 import { desiredRecords, type RegistrationRules, type DesiredRecords } from '../records/desired-records.js';
 import { ignoreError, markHandled } from '../../../runtime/ignore-error.js';
 import { RetryBackoff } from '../../../runtime/async/backoff.js';
@@ -46,7 +46,10 @@ export interface AgentContext {
    * the first call ends the agent, because somebody is waiting for the outcome.
    */
   readonly onReady?: (status: 'leading' | 'standing-by') => void;
-  /** Present if a command has started this agent by itself. It then stores no rules, and gives way to any other. */
+  /**
+   * Present if a command has started this agent by itself. It then stores no rules, selects its containers by the
+   * stored ones if there are any, and gives way to any other agent.
+   */
   readonly automatic?: Pick<ProcessIdentity, 'startedAt'>;
   /** Called if the agent exits with an open session, which keeps its records. */
   readonly onKeep?: () => void;
@@ -65,6 +68,8 @@ export async function runAgent(rules: AgentRules, context: AgentContext): Promis
 class Agent {
   readonly #givenRules: AgentRules;
   #registry: RegistryIdentity | undefined;
+  /** The rules of the user's last agent, if this is an automatic one. */
+  #repeated: StoredRules | undefined;
   readonly #context: AgentContext;
   #identity: EngineIdentity;
   readonly #log: AgentLog;
@@ -110,7 +115,10 @@ class Agent {
   }
 
   get #rules(): AgentRules {
-    return { ...this.#givenRules, ...this.#registry, isAutomatic: this.#context.automatic !== undefined };
+    const rules = { ...this.#givenRules, ...this.#registry };
+    const { filter, flags } = this.#repeated ?? {};
+    if (flags) return { ...rules, filter, isExplicit: flags.isExplicit };
+    return { ...rules, isAutomatic: this.#context.automatic !== undefined };
   }
 
   async run(): Promise<void> {
@@ -178,10 +186,10 @@ class Agent {
     const { signal, automatic } = this.#context;
     this.#latestSession = session;
     this.#registry = await unlessAborted(Promise.resolve(this.#context.identify?.()), signal);
-    const rules = this.#rules;
     const { id: engineId, name } = this.#identity;
-    const leasePath = agentLeasePath(engineId, rules.root);
+    const leasePath = agentLeasePath(engineId, this.#rules.root);
     const lease = await this.#acquireLease(session, leasePath);
+    const rules = this.#rules;
     this.#leaseNode = lease.path;
     this.#areLeftoversCleared = false;
     this.#isConnected = true;
@@ -213,8 +221,11 @@ class Agent {
 
   async #acquireLease(session: ZooKeeperSession, leasePath: string): Promise<LeaderLease> {
     const { signal, automatic } = this.#context;
+    if (automatic)
+      this.#repeated = await unlessAborted(readRulesToRepeat(session, leasePath, this.#rules.cluster), signal);
     const details = leaseDetailsOf(this.#rules);
-    if (automatic) return acquireAutomaticLease(session, leasePath, signal, { ...details, ...automatic });
+    if (automatic)
+      return acquireAutomaticLease(session, leasePath, signal, { ...details, ...automatic }, this.#repeated);
     const onWait = (leader: string): Promise<void> => unlessAborted(this.#standBy(session, leader), signal);
     await unlessAborted(createStoredRules(session, leasePath, this.#rules), signal);
     return acquireLease(session, leasePath, signal, onWait, { details, isLeaving: isAutomaticHolder });

@@ -7,22 +7,44 @@ import { ZkdError } from '../../../errors.js';
 import type { ProcessIdentity } from '../../../runtime/process/process-info.js';
 import { joinPath, listChildNames, unlessMissing, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { acquireLease, readHolder, waitForSuccessor, type LeaderLease, type LeaseDetails } from './leader-lease.js';
-import { readStoredRules } from './stored-rules.js';
+import { findObstacleToRepeat, isSameRules, readStoredRules, type StoredRules } from './stored-rules.js';
 
-/** Version 2 of a lease has added `isAutomatic` and `startedAt`. Other leases have version 1, which has no number. */
-const LEASE_VERSION = 2;
+/**
+ * Version 2 of a lease has added `isAutomatic` and `startedAt`, and version 3 `repeatsRules`. Other leases have version
+ * 1, which has no number.
+ */
+const LEASE_VERSION = 3;
 
 export const isAutomaticHolder = (details: LeaseDetails): boolean => details['isAutomatic'] === true;
 
 const supersededError = (cause: string): ZkdError =>
   new ZkdError('conflict', cause, { details: { reason: 'superseded' } });
 
-/** Rejects with the reason `superseded` if an agent of the user is ahead in the queue, or has stored its rules. */
+/**
+ * Returns the rules of the user's last agent, if there was one. Rejects with the reason `superseded` if an automatic
+ * agent cannot repeat them.
+ */
+export async function readRulesToRepeat(
+  session: ZooKeeperSession,
+  base: string,
+  cluster: string | undefined,
+): Promise<StoredRules | undefined> {
+  const stored = await readStoredRules(session, base);
+  const obstacle = stored && findObstacleToRepeat(stored, cluster);
+  if (obstacle !== undefined) throw supersededError(`The stored rules cannot be repeated, because ${obstacle}`);
+  return stored;
+}
+
+/**
+ * Rejects with the reason `superseded` if an agent of the user is ahead in the queue, or has stored other rules than
+ * the `repeated` ones meanwhile.
+ */
 export async function acquireAutomaticLease(
   session: ZooKeeperSession,
   base: string,
   signal: AbortSignal,
   details: Pick<ProcessIdentity, 'startedAt'>,
+  repeated: StoredRules | undefined,
 ): Promise<LeaderLease> {
   // After a restart of the servers, the previous session of this agent would keep the lease until it expires.
   await removeAutomaticHolders(session, base, ({ pid, startedAt }) => {
@@ -31,10 +53,10 @@ export async function acquireAutomaticLease(
   const onWait = (leader: string): never => {
     throw supersededError(`Another agent (${leader}) is running`);
   };
-  const options = { details: { ...details, isAutomatic: true, version: LEASE_VERSION }, isLeaving: isAutomaticHolder };
-  const lease = await acquireLease(session, base, signal, onWait, options);
-  const { isStored } = await readStoredRules(session, base);
-  if (isStored) throw supersededError('Another agent has stored its rules');
+  const own = { ...details, isAutomatic: true, repeatsRules: repeated !== undefined, version: LEASE_VERSION };
+  const lease = await acquireLease(session, base, signal, onWait, { details: own, isLeaving: isAutomaticHolder });
+  const stored = await readStoredRules(session, base);
+  if (!isSameRules(stored, repeated)) throw supersededError('Another agent has stored its rules');
   return lease;
 }
 

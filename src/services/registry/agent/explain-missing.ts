@@ -28,7 +28,7 @@ export interface AgentView {
 }
 
 /** The rules of the agent that zkd suggests. */
-const DEFAULT_RULES = { advertise: 'network', isExplicit: true, tags: [], payload: 'none' } as const;
+const DEFAULT_RULES = { advertise: 'network', tags: [], payload: 'none' } as const;
 
 /** Reads what the agent's decisions depend on. The `assumed` rules apply unless an agent is running. */
 export async function readAgentView(
@@ -47,7 +47,9 @@ export async function readAgentView(
     find: (id) => containers.find((container) => container.id === id),
     list: () => containers,
   };
-  return { agent, rules: { ...DEFAULT_RULES, ...assumed, ...agent.rules, filter: agent.filter }, facts };
+  const isExplicit = agent.stored?.flags?.isExplicit ?? true;
+  const rules = { ...DEFAULT_RULES, isExplicit, ...assumed, ...agent.rules, filter: agent.filter };
+  return { agent, rules, facts };
 }
 
 /** Returns the services of a container that are not among the registrations, each with the cause. Pure. */

@@ -95,7 +95,7 @@ async function previewPass(
 ): Promise<RegisterOnceResult> {
   const stored = await readStoredRules(context.session, agentLeasePath(context.identity.id, rules.root));
   const result = await reconcileOnce(rules, context, { mode, dryRun: true });
-  return { ...result, notes: [...describeFilterChange(stored.filter, rules.filter), ...result.notes] };
+  return { ...result, notes: [...describeFilterChange(stored, rules.filter), ...result.notes] };
 }
 
 async function reconcileOnce(

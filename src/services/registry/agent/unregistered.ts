@@ -1,10 +1,11 @@
 /** Finds the containers that a user misses in the registry. */
-import { memberClusterOf, networkName } from '../../../cluster/index.js';
+import { networkName } from '../../../cluster/index.js';
 import { isUp, type ContainerDetails, type ContainerSummary, type Engine } from '../../../engine/index.js';
 import { compare } from '../../../runtime/compare.js';
 import { STOP_CODES } from '../../../runtime/stop-codes.js';
+import type { Advice } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import { findFilterMismatch, type ContainerFilter } from '../records/container-filter.js';
+import { findFilterMismatch } from '../records/container-filter.js';
 import { inspectWithOwners } from '../ownership/complete-owner.js';
 import { compareOwners, findOtherRoot, readOwner } from '../ownership/owner.js';
 import { findEnsembleOfOnlyNetwork, findExclusion, type SelectedRegistry } from '../records/exclusion.js';
@@ -16,8 +17,9 @@ import type { RegistryQuery } from '../records/list-registrations.js';
 import { describeLostNetwork } from '../records/lost-network.js';
 import { RUN_LABEL } from '../ownership/run-label.js';
 import { DEFAULT_ROOT } from '../ownership/default-root.js';
+import { startAgentCommand, type MissingAgent } from './agent-advice.js';
 import { explainMissing, readAgentView, type AgentView, type MissingRecord } from './explain-missing.js';
-import { findAgent, suggestFilter, type AgentPresence } from './running-agent.js';
+import { findAgent, type AgentPresence } from './running-agent.js';
 
 export interface Unregistered {
   readonly container: string;
@@ -48,11 +50,11 @@ export interface Listing {
 export interface Explanation {
   readonly unregistered: readonly Unregistered[];
   readonly agent: AgentPresence['state'];
-  /** The filter for a suggested agent. */
-  readonly filter: ContainerFilter;
+  /** The command that starts an agent. It is present only if none is running. */
+  readonly startAgent?: Advice;
 }
 
-export const NO_EXPLANATION: Explanation = { unregistered: [], agent: 'unknown', filter: [] };
+export const NO_EXPLANATION: Explanation = { unregistered: [], agent: 'unknown' };
 
 interface Finding {
   readonly container: ContainerDetails;
@@ -63,6 +65,7 @@ interface Inspection {
   /** Sorted by the name of the container. */
   readonly findings: readonly Finding[];
   readonly agentView: AgentView;
+  readonly chroot: string | null;
 }
 
 const byContainer = (a: Unregistered, b: Unregistered): number => compare(a.container, b.container);
@@ -94,13 +97,23 @@ export async function explainUnregistered(
   return toExplanation(await inspectUnregistered(session, engine, listing, query));
 }
 
-export function toExplanation({ findings, agentView: { agent, rules, facts } }: Inspection): Explanation {
-  const filter = suggestFilter(agent, selectMembers(facts.list(), rules));
-  return { unregistered: findings.map(({ entry }) => entry), agent: agent.state, filter };
+export function toExplanation({ findings, agentView: { agent, rules, facts }, chroot }: Inspection): Explanation {
+  const unregistered = findings.map(({ entry }) => entry);
+  const { root, cluster } = rules;
+  return buildExplanation(unregistered, agent, { root, chroot, cluster, containers: facts.list() });
 }
 
-const selectMembers = (containers: readonly ContainerSummary[], { cluster }: SelectedRegistry): ContainerSummary[] =>
-  containers.filter(({ labels }) => cluster !== undefined && memberClusterOf(labels) === cluster);
+function buildExplanation(
+  unregistered: readonly Unregistered[],
+  agent: AgentPresence,
+  missing: MissingAgent,
+): Explanation {
+  if (agent.state !== 'absent') return { unregistered, agent: agent.state };
+  const names = new Set(unregistered.filter(({ skipped }) => !skipped).map(({ container }) => container));
+  const waiting = missing.containers.filter(({ name }) => names.has(name));
+  const startAgent = startAgentCommand(agent, { ...missing, unregistered: waiting });
+  return { unregistered, agent: agent.state, startAgent };
+}
 
 /** Works like {@link explainUnregistered}, but also returns what it has read. */
 export async function inspectUnregistered(
@@ -132,7 +145,7 @@ export async function inspectUnregistered(
     isMissingSelectedRoot(container, query) || !findExclusion(container, agentView.rules, () => view.containers);
   const own = named ? containers : containers.filter(isOwn);
   const findings = own.flatMap((container) => explain(container).map((entry) => ({ container, entry })));
-  return { findings: findings.sort((a, b) => byContainer(a.entry, b.entry)), agentView };
+  return { findings: findings.sort((a, b) => byContainer(a.entry, b.entry)), agentView, chroot: session.chroot };
 }
 
 /** Returns whether a container is worth an inspection. One without a label may name its service in a variable. */
@@ -187,9 +200,6 @@ export async function listEvidentlyUnregistered(
   const matching = view.containers.filter((container) => findFilterMismatch(container, agent.filter) === undefined);
   const isReported = ({ container, cause }: Unregistered): boolean =>
     matching.some(({ name }) => name === container) && (cause !== NO_AGENT || agent.state === 'absent');
-  return {
-    unregistered: unregistered.filter(isReported).sort(byContainer),
-    agent: agent.state,
-    filter: suggestFilter(agent, selectMembers(view.containers, query)),
-  };
+  const missing = { root: query.root, chroot: session.chroot, cluster: query.cluster, containers: view.containers };
+  return buildExplanation(unregistered.filter(isReported).sort(byContainer), agent, missing);
 }

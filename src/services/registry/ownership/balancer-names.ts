@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { BALANCER_LABEL } from '../../../cluster/index.js';
 import type { Labels } from '../../../engine/index.js';
-import { parseStoredObject } from '../../../runtime/stored-format.js';
+import { isObject, parseStoredObject } from '../../../runtime/stored-format.js';
 
 export const BALANCER_PREFIX = 'zkd-lb-';
 
@@ -20,6 +20,8 @@ export function balancerNameOf(service: string): string {
 interface EnsembleBalancer {
   readonly cluster: string;
   readonly defaultName: string;
+  readonly root: string | undefined;
+  readonly hasChroot: boolean;
 }
 
 /** Returns undefined unless the labels are those of a managed ensemble's balancer. */
@@ -27,7 +29,12 @@ export function readEnsembleBalancer(labels: Labels): EnsembleBalancer | undefin
   const label = labels[BALANCER_LABEL];
   if (label === undefined) return undefined;
   const { service, registry } = parseStoredObject(label) ?? {};
-  const cluster = (registry as { readonly cluster?: unknown } | null | undefined)?.cluster;
+  const { cluster, root, connect } = isObject(registry) ? registry : {};
   if (typeof service !== 'string' || typeof cluster !== 'string') return undefined;
-  return { cluster, defaultName: balancerNameOf(service) };
+  return {
+    cluster,
+    defaultName: balancerNameOf(service),
+    root: typeof root === 'string' ? root : undefined,
+    hasChroot: typeof connect === 'string' && connect.includes('/'),
+  };
 }

@@ -9,6 +9,7 @@ import { describeLostNetwork } from './lost-network.js';
 /** The values of `--filter`, sorted and without duplicates. An empty filter matches every container. */
 export type ContainerFilter = readonly string[];
 
+const TERM = /^(label=[^=]|network=.|name=.)/;
 /** Matches what the regular expressions of Go, which docker uses, and those of JavaScript do not have in common. */
 const UNPORTABLE_SYNTAX = /\[:|\(\?(?!:)|\\[ACEPQpz1-9]/;
 const NAME_SYNTAX = 'a part of the name, or a regular expression without flags, lookarounds and named classes';
@@ -17,11 +18,18 @@ const NAME_SYNTAX = 'a part of the name, or a regular expression without flags, 
 export function parseFilterTerm(input: string): string {
   const [key, value = ''] = splitPair(input);
   const term = `${key.toLowerCase()}=${value}`;
-  if (!/^(label=[^=]|network=.|name=.)/.test(term))
-    throw invalidValue('Filter', input, 'label=KEY, label=KEY=VALUE, network=NAME or name=TEXT');
-  if (term.startsWith('name=') && (!toPattern(value) || UNPORTABLE_SYNTAX.test(value)))
-    throw invalidValue('Filter', input, NAME_SYNTAX);
+  if (!TERM.test(term)) throw invalidValue('Filter', input, 'label=KEY, label=KEY=VALUE, network=NAME or name=TEXT');
+  if (!hasValidPattern(term)) throw invalidValue('Filter', input, NAME_SYNTAX);
   return term;
+}
+
+/** Whether a stored value is one that `--filter` could have had. */
+export const isFilterTerm = (term: unknown): boolean =>
+  typeof term === 'string' && TERM.test(term) && hasValidPattern(term);
+
+function hasValidPattern(term: string): boolean {
+  const [key, value = ''] = splitPair(term);
+  return key !== 'name' || (toPattern(value) !== undefined && !UNPORTABLE_SYNTAX.test(value));
 }
 
 export const toFilter = (terms: readonly string[]): ContainerFilter => [...new Set(terms)].sort();

@@ -29,6 +29,8 @@ import { instancePath } from './registry-paths.js';
 export interface RegistrationRules extends LabelRules, SelectedRegistry, Omit<ExclusionRules, 'advertise'> {
   /** The address at which others reach the engine's host. */
   readonly hostAddress?: string;
+  /** Whether that address comes from the URL of the engine, and not from a flag. */
+  readonly isHostAddressDerived?: boolean;
 }
 
 export interface DesiredRecord {

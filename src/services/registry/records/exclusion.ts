@@ -27,7 +27,7 @@ export interface ExclusionRules extends Scope {
   /** The network whose address is registered if a container is on several networks and no label selects one. */
   readonly network?: string;
   readonly filter?: ContainerFilter;
-  /** Whether a command has started the agent by itself, so that no user has chosen its containers. */
+  /** Whether no user has chosen the agent's containers: a command has started it, and no rules are stored. */
   readonly isAutomatic?: boolean;
 }
 

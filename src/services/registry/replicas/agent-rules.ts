@@ -27,8 +27,8 @@ export async function readAgentRules(
   // An empty znode is left by an agent of an earlier release, or by an automatic one, which takes only some containers.
   const isUnmanaged = identity !== undefined && identity.cluster === undefined;
   const hasHadAgent =
-    agent.state !== 'absent' || agent.isUserManaged || (isUnmanaged && (await session.exists(path)) !== null);
-  const known = identity ?? { cluster: (await readStoredRules(session, path)).cluster };
+    agent.state !== 'absent' || agent.stored !== undefined || (isUnmanaged && (await session.exists(path)) !== null);
+  const known = identity ?? { cluster: (await readStoredRules(session, path))?.cluster };
   // A tunnel or a proxy hides the servers, but the running agent of this engine has identified them.
   const selected = hasKnownServers(known) ? known : { ...known, cluster: agent.rules?.cluster };
   const { advertise, isExplicit, network, isAutomatic } = agent.rules ?? {};

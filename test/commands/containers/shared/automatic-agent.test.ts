@@ -11,6 +11,7 @@ useFakeHostPorts();
 
 const RUN = 'containers:run web:1 --service web --port 80';
 const STARTED = 'Started an agent for ensemble "zk" in the background (process 101)\n';
+const START_CLUSTER = /No agent is running.*: zkd cluster start zk$/m;
 const NO_AGENT = /No agent is running.*: zkd containers agent --explicit --detach --filter network=zkd-zk/;
 
 let world: ReplicaWorld;
@@ -45,7 +46,7 @@ describe.each([
   });
 
   it('suggests an agent for the ensemble instead with --no-agent', async () => {
-    expect((await run(`${line} --no-agent`)).stderr).toMatch(NO_AGENT);
+    expect((await run(`${line} --no-agent`)).stderr).toMatch(START_CLUSTER);
     expect(agents.started).toEqual([]);
   });
 });
@@ -82,12 +83,6 @@ describe('no agent is started', () => {
   it("while the user's agent runs", async () => {
     await world.keepRegistered();
     expect((await run(RUN)).stderr).not.toContain('agent');
-    expect(agents.started).toEqual([]);
-  });
-
-  it("after the user's agent has stored its rules, whose filter is suggested", async () => {
-    await world.succeed('containers:agent --once --filter label=team=shop');
-    expect((await run(RUN)).stderr).toMatch(/No agent is running.* --filter label=team=shop/);
     expect(agents.started).toEqual([]);
   });
 });
@@ -174,7 +169,7 @@ it("containers agent --stop names another user's agent", async () => {
 
 it('lb ls warns only while no agent is running', async () => {
   await world.succeed('lb:up web --image haproxy:2.6');
-  expect((await run('lb:ls')).stderr).toMatch(NO_AGENT);
+  expect((await run('lb:ls')).stderr).toMatch(START_CLUSTER);
   await world.keepRegistered();
   expect((await run('lb:ls')).stderr).not.toContain('agent');
 });

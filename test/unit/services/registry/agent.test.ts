@@ -470,9 +470,9 @@ describe('an automatic agent', () => {
     expect(await readRules()).not.toBe('');
   });
 
-  it("leaves instead of standing by for the user's agent, also after that has exited", async () => {
+  it("leaves instead of standing by for the user's agent, and after one whose tags it cannot repeat", async () => {
     await run('one');
-    const own = start();
+    const own = start({ tags: ['canary'] });
     await expectRecords('web/one IP:80');
     await startAutomatic().end;
     await own.stop();

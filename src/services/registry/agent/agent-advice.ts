@@ -1,0 +1,111 @@
+/** Decides which command zkd suggests for a missing agent. Pure. */
+import { memberClusterOf, networkName, readRecord } from '../../../cluster/index.js';
+import { isUp, type ContainerSummary } from '../../../engine/index.js';
+import { advice, cmd, withFallback, type Advice } from '../../../runtime/text/suggestion.js';
+import { readEnsembleBalancer } from '../ownership/balancer-names.js';
+import { DEFAULT_ROOT } from '../ownership/default-root.js';
+import { readOwner } from '../ownership/owner.js';
+import { RUN_LABEL } from '../ownership/run-label.js';
+import { filterFlags, isFilterTerm, networkFilter, type ContainerFilter } from '../records/container-filter.js';
+import { SERVICE_LABEL } from '../records/labels.js';
+import type { AgentPresence } from './running-agent.js';
+import { findObstacleToRepeat, type RecordFlag } from './stored-rules.js';
+
+export interface MissingAgent {
+  readonly root: string;
+  /** The chroot of the session. */
+  readonly chroot: string | null;
+  /** The managed ensemble. By default, it is that of the unregistered containers. */
+  readonly cluster?: string;
+  /** All containers of the engine. */
+  readonly containers: readonly ContainerSummary[];
+  /** The containers that are known to wait for the agent. */
+  readonly unregistered?: readonly ContainerSummary[];
+  /** The network of containers that may not exist yet. */
+  readonly network?: string;
+  /** The flags that select the ZooKeeper, if those of the current command may not. */
+  readonly targetFlags?: readonly string[];
+  /** Whether zkd has just found that it cannot start an agent by itself. */
+  readonly needsOwnAgent?: boolean;
+}
+
+/** The values of these flags are not stored, so the user has to fill them in. */
+const PLACEHOLDERS: Readonly<Record<RecordFlag, string>> = {
+  advertise: 'MODE',
+  'host-address': 'ADDRESS',
+  network: 'NAME',
+  tag: 'TAG',
+  payload: 'FORMAT',
+};
+
+/** Returns the shortest command after which an agent runs, and selects the same containers as the last one. */
+export function startAgentCommand(agent: AgentPresence, missing: MissingAgent): Advice {
+  const owners = (missing.unregistered ?? []).flatMap((container) => readOwner(container).servers.cluster ?? []);
+  const cluster = missing.cluster ?? owners[0];
+  const ownAgent = ownAgentCommand(agent, { ...missing, cluster });
+  if (cluster === undefined || !isRepairedByStart(agent, { ...missing, cluster })) return ownAgent;
+  return withFallback(cmd`zkd cluster start ${cluster}`, ownAgent);
+}
+
+export const describeAgentWait = (command: Advice): Advice =>
+  advice`No agent is running to register containers, so zkd waits for one. To start it: ${command}`;
+
+function ownAgentCommand({ stored }: AgentPresence, missing: MissingAgent): Advice {
+  const { root, targetFlags = [] } = missing;
+  const { isExplicit = true, customFlags = [] } = stored?.flags ?? {};
+  // Without the stored filter, the agent would clear it.
+  const filter = stored?.filter.map((term) => (isFilterTerm(term) ? term : 'KEY=VALUE')) ?? suggestFilter(missing);
+  const flags = [
+    ...(isExplicit ? ['--explicit'] : []),
+    '--detach',
+    ...filterFlags(filter),
+    ...customFlags.flatMap((name) => [`--${name}`, PLACEHOLDERS[name]]),
+    ...(root === DEFAULT_ROOT ? [] : ['--root', root]),
+  ];
+  return cmd`zkd containers agent ${flags} ${targetFlags}`;
+}
+
+/** Selects the networks of the ensemble and the replicas, so that the agent leaves other containers alone. */
+function suggestFilter(missing: MissingAgent): ContainerFilter {
+  const members = selectMembers(missing);
+  // A swarm needs an agent on each host, whose containers are on other networks.
+  if (members.some(isOnSwarm)) return [];
+  const replicas = missing.unregistered?.filter(({ labels }) => RUN_LABEL in labels) ?? [];
+  const networks = [
+    ...members.map(({ networkMode }) => networkMode),
+    ...replicas.map(({ labels }) => labels[SERVICE_LABEL.network]),
+    missing.network,
+  ];
+  return networkFilter(networks.filter((network) => network !== undefined));
+}
+
+const selectMembers = ({ containers, cluster }: MissingAgent): ContainerSummary[] =>
+  containers.filter(({ labels }) => cluster !== undefined && memberClusterOf(labels) === cluster);
+
+const isOnSwarm = ({ labels }: ContainerSummary): boolean => readRecord(labels)?.settings.swarm === true;
+
+type OfEnsemble = MissingAgent & { readonly cluster: string };
+
+/** Whether `cluster start` starts an agent for this registry, and that agent takes the unregistered containers. */
+function isRepairedByStart({ stored }: AgentPresence, missing: OfEnsemble): boolean {
+  const { cluster, chroot, containers, unregistered = [] } = missing;
+  // The labels of a container do not show its chroot.
+  if (missing.needsOwnAgent || chroot !== null) return false;
+  const [member] = selectMembers(missing);
+  if (!member || isOnSwarm(member)) return false;
+  if (!containers.some((container) => isUp(container) && isServiceOf(container, missing))) return false;
+  if (stored) return findObstacleToRepeat(stored, cluster) === undefined;
+  if (suggestFilter(missing).length > 1) return false;
+  // On a network of the user, the automatic agent takes only the ensemble's replicas.
+  return member.networkMode === networkName(cluster) || unregistered.every(({ labels }) => RUN_LABEL in labels);
+}
+
+/** Whether a replica or a balancer was created for this root, and for the ensemble by its name. */
+function isServiceOf(container: ContainerSummary, { cluster, root }: OfEnsemble): boolean {
+  if (RUN_LABEL in container.labels) {
+    const owner = readOwner(container);
+    return owner.cluster === cluster && (owner.root ?? DEFAULT_ROOT) === root;
+  }
+  const balancer = readEnsembleBalancer(container.labels);
+  return balancer?.cluster === cluster && balancer.root === root && !balancer.hasChroot;
+}
