@@ -94,8 +94,8 @@ describe('--missing-ok', () => {
     expect(await run('containers:deregister web --missing-ok')).toMatchObject({ exitCode: 3 });
   });
 
-  it.each(['znode:rm /app/*', 'config:rm shop'])('warns about the mistake in %s', async (line) => {
-    const { exitCode, stderr } = await run(`${line} --missing-ok`);
+  it('warns about a wildcard that matches nothing literally', async () => {
+    const { exitCode, stderr } = await run('znode:rm /app/* --missing-ok');
     expect([exitCode, stderr]).toEqual([0, expect.stringContaining('Warning:')]);
   });
 });

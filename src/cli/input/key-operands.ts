@@ -1,6 +1,6 @@
-/** Reads the operands of `config set` and `config get`. No error repeats a value, which may be a secret. Pure. */
+/** Reads the operands of `config set`, `get` and `rm`. No error repeats a value, which may be a secret. Pure. */
 import { ZkdError } from '../../errors.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { parseKey } from '../../services/configuration/index.js';
 
 /** Text before the first `=` that is clearly part of a value: an option, a URL, JSON, XML or a line of a file. */
@@ -12,20 +12,20 @@ const UNLIKE_A_KEY = /[\s;{]/;
 const SET_FORMS = [cmd`zkd config set APP KEY=VALUE`, cmd`zkd config set APP/KEY VALUE`];
 
 /** `key` is in its standard form, in which a slash follows the application. */
-const isApplication = (key: string): boolean => !key.includes('/');
+export const isApplication = (key: string): boolean => !key.includes('/');
 
 function looksLikeAssignment(word: string): boolean {
   const [name = ''] = word.split('=', 1);
   return name !== word && !START_OF_VALUE.test(name);
 }
 
-/** Returns the key that `KEY`, or else `APP KEY`, names. */
-export function joinKey(first: string, second: string | undefined): string {
+/** Returns the key that `KEY`, or else `APP KEY`, names. `suggestions` are for two full keys. */
+export function joinKey(first: string, second: string | undefined, suggestions: readonly Suggestion[]): string {
   if (second === undefined) return first;
-  if (isApplication(first)) return parseKey(`${first}/${second}`);
-  throw new ZkdError('usage', 'There are too many arguments: pass KEY, or APP and KEY', {
-    suggestions: [cmd`zkd config export ${first.split('/', 1)}`],
-  });
+  if (!isApplication(first))
+    throw new ZkdError('usage', 'There are too many arguments: pass KEY, or APP and KEY', { suggestions });
+  if (second === '') throw new ZkdError('usage', `The key after "${first}" is empty`);
+  return parseKey(`${first}/${second}`);
 }
 
 /**

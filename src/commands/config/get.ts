@@ -1,14 +1,15 @@
-import { string as stringArg } from '@oclif/core/args';
 import { string } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
-import { keyArgument } from '../../cli/flags/config/keys.js';
-import { joinKey } from '../../cli/input/key-operands.js';
+import { keyArguments } from '../../cli/flags/config/keys.js';
+import { isApplication, joinKey } from '../../cli/input/key-operands.js';
 import { dataDocument, renderHex, isPrintable } from '../../cli/render/znode/znode.js';
-import { SessionCommand } from '../../cli/base/session-command.js';
+import { ConfigurationCommand } from '../../cli/base/configuration-command.js';
+import { concealSecrets, exportKeys, type ExportResult } from '../../cli/shared/export-keys.js';
 import { warnIfChrootIsMissing } from '../../cli/target/missing-chroot.js';
-import { getKey } from '../../services/configuration/index.js';
+import { isFolder, readConfiguration, selectKey, type ConfigurationKey } from '../../services/configuration/index.js';
 import { hasReason } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface GetResult {
   readonly key: string;
@@ -30,12 +31,20 @@ interface DefaultValue {
   readonly default: true;
 }
 
-export default class ConfigGet extends SessionCommand<GetResult | DefaultValue> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied', 'refused'];
-  static override summary = 'Print the value of a key.';
-  static override description = `Prints the value byte for byte, even if the key is secret. On a terminal, a binary value is shown in hexadecimal.`;
+export default class ConfigGet extends ConfigurationCommand<GetResult | DefaultValue | ExportResult> {
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'zookeeper-unavailable',
+    'partial',
+    'denied',
+    'refused',
+  ];
+  static override summary = 'Print the value of a key, or the keys of an application.';
+  static override description = `Prints the value byte for byte, even if the key is secret. On a terminal, a binary value is shown in hexadecimal.
+For an application without a value of its own, it prints the keys as "zkd config export" does, and conceals secret values.`;
   static override examples = [
     { description: 'Store a value in a shell variable', command: 'url=$(<%= config.bin %> config get shop/db.url)' },
+    { description: 'Print the keys of an application', command: '<%= config.bin %> config get shop' },
     {
       description: 'Print 5 if the key does not exist',
       command: '<%= config.bin %> config get shop pool.size --default 5',
@@ -45,10 +54,7 @@ export default class ConfigGet extends SessionCommand<GetResult | DefaultValue> 
       command: '<%= config.bin %> config get shop.db.url --json',
     },
   ];
-  static override args = {
-    ...keyArgument,
-    subkey: stringArg({ description: 'Rest of the key, if KEY is only the application.', ignoreStdin: true }),
-  };
+  static override args = keyArguments;
   static override flags = {
     default: string({
       helpValue: 'VALUE',
@@ -57,24 +63,31 @@ export default class ConfigGet extends SessionCommand<GetResult | DefaultValue> 
     ...configurationRootFlag,
   };
 
-  async run(): Promise<GetResult | DefaultValue> {
+  async run(): Promise<GetResult | DefaultValue | ExportResult> {
     const { args, flags } = await this.parse(ConfigGet);
     const { root } = flags;
-    const key = joinKey(args.key, args.subkey);
+    const key = joinKey(args.key, args.subkey, [cmd`zkd config get ${args.key.split('/', 1)}`]);
+    const mayListKeys = isApplication(key) && flags.default === undefined;
     try {
       const found = await this.sessions.run(async (session, signal) => {
         if (flags.default !== undefined) await warnIfChrootIsMissing(session, this.output);
-        return getKey(session, { root, key, signal });
+        const configuration = await readConfiguration(session, { root, prefix: key, signal });
+        if (!mayListKeys || !isFolder(configuration, key)) return selectKey(configuration, key);
+        this.reportDenied(configuration.denied);
+        return concealSecrets(session, configuration);
       });
-      const { value, version, mtime } = found;
-      await this.#printValue(value);
-      const { data, base64 } = dataDocument(value);
-      return { key: found.key, value: data, base64, version, mtime };
+      return await ('configuration' in found ? exportKeys(found, this.output) : this.#printKey(found));
     } catch (error) {
       if (flags.default === undefined || !hasReason(error, 'no-key')) throw error;
       await this.#printValue(Buffer.from(flags.default));
       return { key, value: flags.default, base64: null, version: null, mtime: null, default: true };
     }
+  }
+
+  async #printKey({ key, value, version, mtime }: ConfigurationKey): Promise<GetResult> {
+    await this.#printValue(value);
+    const { data, base64 } = dataDocument(value);
+    return { key, value: data, base64, version, mtime };
   }
 
   async #printValue(value: Buffer): Promise<void> {

@@ -2,12 +2,14 @@ import { boolean } from '@oclif/core/flags';
 import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/configuration-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
-import { keyArgument } from '../../cli/flags/config/keys.js';
+import { keyArguments } from '../../cli/flags/config/keys.js';
 import { versionFlag } from '../../cli/flags/znode/znode.js';
+import { joinKey } from '../../cli/input/key-operands.js';
 import { formatKeyCount, renderChangedKey } from '../../cli/render/config/configuration.js';
 import {
-  getKey,
+  isFolder,
   readConfiguration,
+  selectKey,
   type ConfigurationKey,
   type KeyChange,
 } from '../../services/configuration/index.js';
@@ -35,13 +37,13 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
   static override summary = 'Remove a key, or all keys below a prefix.';
   static override description = `With --recursive, the command shows how many keys it will remove, and prompts for confirmation. It removes all of them at once, or none if another client changes one in the meantime.`;
   static override examples = [
-    { description: 'Remove one key', command: '<%= config.bin %> config rm shop/db.url' },
+    { description: 'Remove one key', command: '<%= config.bin %> config rm shop db.url' },
     {
       description: 'Remove all keys of an application, without a prompt',
       command: '<%= config.bin %> config rm shop --recursive --yes',
     },
   ];
-  static override args = keyArgument;
+  static override args = keyArguments;
   static override flags = {
     recursive: boolean({
       char: 'r',
@@ -58,7 +60,7 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
   async run(): Promise<RmResult> {
     const { args, flags } = await this.parse(ConfigRm);
     const { root, version, recursive } = flags;
-    const { key } = args;
+    const key = joinKey(args.key, args.subkey, ['To remove several keys, run the command for each of them']);
     if (recursive && version !== undefined)
       throw new ZkdError(
         'usage',
@@ -77,16 +79,16 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
     });
   }
 
-  /** Returns the result for a key that does not exist, and warns if it is the prefix of other keys. */
+  /** Returns the result for a key that does not exist. */
   async #reportMissing(session: ZooKeeperSession, root: string, prefix: string): Promise<RmResult> {
-    const { keys, revision } = await this.read(session, { root, prefix });
-    if (keys.size > 0)
-      this.output.printWarning(`To remove ${formatKeyCount(keys.size)} below "${prefix}", use --recursive`);
+    const { revision } = await this.read(session, { root, prefix });
     return { changed: [], version: revision, dryRun: this.isDryRun, ephemeral: 0 };
   }
 
   async #removeKey(session: ZooKeeperSession, root: string, key: string, version?: number): Promise<RmResult> {
-    const found = await getKey(session, { root, key, signal: this.interruption() });
+    const configuration = await readConfiguration(session, { root, prefix: key, signal: this.interruption() });
+    if (isFolder(configuration, key)) throw hasKeysBelowError(key, configuration.keys.size);
+    const found = selectKey(configuration, key);
     if (found.isEphemeral) this.output.printWarning(`"${key}" is an ephemeral znode of a live session`);
     const changes = [{ ...removalOf(found), expected: version ?? found.version }];
     const result = await this.change(session, { root, changes });
@@ -135,6 +137,14 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
       });
     return [...keys.values()];
   }
+}
+
+function hasKeysBelowError(prefix: string, count: number): ZkdError {
+  const message = `"${prefix}" has no value of its own, but ${formatKeyCount(count)} below it, which only --recursive removes`;
+  return new ZkdError('conflict', message, {
+    suggestions: [cmd`zkd config ls ${prefix}`, cmd`zkd config rm ${prefix} --recursive`],
+    details: { reason: 'not-empty', key: prefix },
+  });
 }
 
 /** Returns a change that removes the key, but only if the key is unchanged since it was read. */

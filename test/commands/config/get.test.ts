@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ALICE, containing, useConfigKeys, world } from '../../support/fixtures/config-keys.js';
+import { ALICE, containing, RESTRICTED_ACL, useConfigKeys, world } from '../../support/fixtures/config-keys.js';
 
 useConfigKeys();
 
@@ -80,5 +80,39 @@ describe('config get', () => {
     expect(await world.run('get', ['shop/color'], { env: { ZKD_CONFIG_ROOT: '/team/config' } })).toMatchObject({
       stdout: 'green',
     });
+  });
+});
+
+describe('config get APP', () => {
+  it('prints the keys with their values', async () => {
+    expect(await world.run('get', ['orders'])).toMatchObject({ exitCode: 0, stdout: 'orders:\n  color: red\n' });
+  });
+
+  it.each([[[]], [['--json']], [['--format', '{{json .Keys}}']]])(
+    'conceals secrets as export does, with %j',
+    async (flags) => {
+      const { stdout, exitCode } = await world.run('get', ['shop', ...flags], ALICE);
+      expect([exitCode, stdout]).toEqual([0, (await world.run('export', ['shop', ...flags], ALICE)).stdout]);
+      expect(stdout).toContain('token');
+      expect(stdout).not.toContain('hidden');
+    },
+  );
+
+  it('exits with 9 if some keys cannot be read, and with 11 if none can', async () => {
+    expect(await world.run('get', ['shop'])).toMatchObject({ exitCode: 9, stdout: containing('blue') });
+    world.znodes.put('/config/vault/token', { data: 'hidden', acl: RESTRICTED_ACL });
+    expect(await world.run('get', ['vault'])).toMatchObject({ exitCode: 11, stdout: '' });
+  });
+
+  it("prints only the default, or the application's own value", async () => {
+    expect(await world.run('get', ['orders', '--default', '5'])).toMatchObject({ exitCode: 0, stdout: '5' });
+    await world.run('set', ['orders', 'own']);
+    expect(await world.run('get', ['orders'])).toMatchObject({ exitCode: 0, stdout: 'own' });
+  });
+
+  it('prints nothing for an application without keys, a folder below one, or an empty KEY', async () => {
+    expect(await world.run('get', ['none'])).toMatchObject({ exitCode: 3, stdout: '' });
+    expect(await world.run('get', ['shop', 'db'])).toMatchObject({ exitCode: 3, stdout: '' });
+    expect(await world.run('get', ['orders', ''])).toMatchObject({ exitCode: 2, stdout: '' });
   });
 });

@@ -7,7 +7,11 @@ const key = customArg({ ignoreStdin: true, parse: async (input) => parseKey(inpu
 
 const KEY_DESCRIPTION = 'Name of the key, such as shop/db.url.';
 
-export const keyArgument = { key: key({ description: KEY_DESCRIPTION, required: true }) };
+/** The operands `KEY` or `APP KEY`, which `joinKey` combines. */
+export const keyArguments = {
+  key: key({ description: KEY_DESCRIPTION, required: true }),
+  subkey: stringArg({ description: 'Rest of the key, if KEY is only the application.', ignoreStdin: true }),
+};
 /** In `config set`, the word may also have a value, as in `shop/color=red`. */
 export const unparsedKeyArgument = {
   key: stringArg({ description: KEY_DESCRIPTION, required: true, ignoreStdin: true }),

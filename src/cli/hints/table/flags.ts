@@ -244,6 +244,7 @@ export const FLAG_HINTS: readonly FlagHint[] = [
 
   // flock and etcdctl
   omit('-x -e --exclusive', hasFlag('permits'), 'a lock is exclusive. If it also has readers, use --mode write'),
+  instead('--show-secrets', isCommand('config get'), 'name one key, or run: zkd config export APP --show-secrets'),
   instead('--prefix', isCommand('config get'), 'run: zkd config export PREFIX'),
   instead('--prefix', hasFlag('recursive'), 'use --recursive, which takes a whole path, not the start of a name'),
 

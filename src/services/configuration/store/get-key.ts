@@ -1,16 +1,17 @@
-/** Reads a single key. */
+/** Selects a single key from a configuration that was read with that key as its prefix. */
 import { ZkdError } from '../../../errors.js';
-import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { aboutCredentials, cmd } from '../../../runtime/text/suggestion.js';
-import { partsOf } from './keys.js';
-import { readConfiguration, type ConfigurationKey } from './read.js';
+import { keyOfPath, partsOf } from './keys.js';
+import type { Configuration, ConfigurationKey } from './read.js';
 
-/** Reads a key. Rejects with `not-found` if it does not exist, and with `denied` if it is not readable. */
-export async function getKey(
-  session: ZooKeeperSession,
-  { root, key, signal }: { readonly root: string; readonly key: string; readonly signal?: AbortSignal },
-): Promise<ConfigurationKey> {
-  const { keys, denied } = await readConfiguration(session, { root, prefix: key, signal });
+/** Returns whether the prefix is known to have no value of its own, but keys below it. */
+export function isFolder({ root, keys, denied }: Configuration, prefix: string): boolean {
+  const mayHaveValue = keys.has(prefix) || denied.some((path) => keyOfPath(root, path) === prefix);
+  return !mayHaveValue && keys.size > 0;
+}
+
+/** Throws `not-found` if the key does not exist, and `denied` if it is not readable. */
+export function selectKey({ keys, denied }: Configuration, key: string): ConfigurationKey {
   const found = keys.get(key);
   if (found) return found;
   if (denied.length > 0) {
