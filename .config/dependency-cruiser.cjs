@@ -25,7 +25,7 @@ const LAYERS = {
     'runtime',
   ],
   'src/operations': ['runbook', 'backup|disk|doctor|history', 'data|top'],
-  'src/services': ['deployment', 'recipes', 'configuration', 'serving', 'balancer', 'registry'],
+  'src/services': ['status', 'deployment', 'recipes', 'configuration', 'serving', 'balancer', 'registry'],
   'src/services/balancer': ['haproxy', 'servers', 'model'],
   'src/services/configuration': ['delivery', 'files', 'templates', 'formats', 'store'],
   'src/services/recipes': ['hold', 'inspect'],

@@ -43,6 +43,8 @@ interface DoctorResult {
   readonly notes: readonly string[];
 }
 
+type ManagedEnsemble = NonNullable<Awaited<ReturnType<typeof findManagedEnsemble>>>;
+
 /** The result of examining the running servers. */
 interface Examination {
   readonly facts?: Facts;
@@ -50,11 +52,21 @@ interface Examination {
   readonly failure?: Report;
   /** The name of the ensemble, or its connection string. */
   readonly ensemble?: string;
+  readonly own?: ManagedEnsemble;
 }
 
 const CLEAN_UP_MS = 5000;
 
 const toFailedExamination = (error: unknown): Examination => ({ failure: reportEngineFailure(error) });
+
+/** Healthy servers say nothing about the services that use them. */
+async function addServicesStep(report: Report, { name, engine }: ManagedEnsemble): Promise<Report> {
+  const { conclusion } = report;
+  if (conclusion.state !== 'healthy') return report;
+  const { suggestServicesStatus } = await import('../cli/shared/suggest-services-status.js');
+  const nextSteps = [...conclusion.nextSteps, ...(await suggestServicesStatus(name, engine))];
+  return { ...report, conclusion: { ...conclusion, nextSteps } };
+}
 
 type DoctorFlags = InferredFlags<typeof Doctor.flags & typeof Doctor.baseFlags>;
 
@@ -115,11 +127,12 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const {
       facts,
       failure,
+      own,
       ensemble = '',
     } = queriesServers ? await this.#examineServers(flags, savedLogs).catch(toFailedExamination) : {};
-    const report = mapAdvice(failure ?? createReport(facts, savedLogs), (fixes) =>
-      this.output.suggestions.render(fixes),
-    );
+    const examined = failure ?? createReport(facts, savedLogs);
+    const completed = own && flags.output === 'text' ? await addServicesStep(examined, own) : examined;
+    const report = mapAdvice(completed, (fixes) => this.output.suggestions.render(fixes));
     const { conclusion, checks, notes } = report;
     // Servers that zkd could not query must not appear as down in the metrics.
     const servers = facts && !facts.portDenial ? facts.servers : [];
@@ -188,7 +201,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
       savedClients: savedLogs.clients,
     });
     try {
-      return { facts: await unlessAborted(examination, signal), ensemble };
+      return { facts: await unlessAborted(examination, signal), ensemble, own };
     } finally {
       // After an interruption, the search still has to remove its container.
       await waitAtMost(CLEAN_UP_MS, examination).catch(ignoreError('The first error is reported'));

@@ -1,5 +1,5 @@
 /** Finds the registries of a managed ensemble in which its running services need an agent. */
-import { isUp, type ContainerSummary, type Engine } from '../../engine/index.js';
+import { isUp, type ContainerDetails, type ContainerSummary, type Engine } from '../../engine/index.js';
 import { asBalancer, identityOf } from '../../services/balancer/index.js';
 import {
   belongsElsewhere,
@@ -9,7 +9,7 @@ import {
   type RegistryIdentity,
 } from '../../services/registry/index.js';
 
-interface ServiceRegistry {
+export interface ServiceRegistry {
   readonly root: string;
   readonly chroot: string | null;
 }
@@ -23,8 +23,15 @@ export async function findServiceRegistries(
   if (!listed.some((container) => mayBeServiceOf(container, cluster))) return [];
   const { findEnsembleServices } = await import('../../services/deployment/index.js');
   const { replicas, balancers } = await findEnsembleServices(cluster, engine);
-  const followed = balancers.filter(isUp).flatMap((container) => asBalancer(container)?.creation.registry ?? []);
-  const owners = replicas.filter(isUp).map((replica) => readOwner(replica));
+  return listRegistries(replicas.filter(isUp), balancers.filter(isUp));
+}
+
+export function listRegistries(
+  replicas: readonly ContainerDetails[],
+  balancers: readonly ContainerSummary[],
+): ServiceRegistry[] {
+  const followed = balancers.flatMap((container) => asBalancer(container)?.creation.registry ?? []);
+  const owners = replicas.map((replica) => readOwner(replica));
   const registries = [
     ...owners.map(({ root, servers }) => toRegistry(root, servers)),
     ...followed.map((registry) => toRegistry(registry.root, identityOf(registry))),

@@ -4,18 +4,22 @@
  */
 import type { StatusResult } from '../../cluster/index.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
+import type { ServicesStatus } from '../../services/status/index.js';
 import type { OutputStream } from '../command-context.js';
 import { createLiveView } from './live-view.js';
 import { renderStatus } from '../render/cluster/cluster.js';
 import { openResultStream } from './result-stream.js';
 import { asLine, type Style } from './style.js';
+import type { TableLayout } from './table.js';
 import { widthOf } from './terminal.js';
 import { wrapLine } from './wrap.js';
 
-export interface StatusDocument extends StatusResult<string> {
+export interface StatusDocument extends StatusResult<string>, Partial<ServicesStatus<string>> {
   /** The same as `cluster.connect`. */
   readonly connect: string;
 }
+
+export type StatusRenderer = (status: StatusDocument, layout: TableLayout) => string[];
 
 export interface StatusScreen {
   /** Aborts when the reader has closed the output. */
@@ -31,9 +35,9 @@ export interface StatusScreen {
 const printDirectly = (print: () => void): void => print();
 
 /** Formats the status for the current width of the output, which may have changed since the last poll. */
-function statusLines(status: StatusResult<string>, output: OutputStream, style: Style): string[] {
+function statusLines(status: StatusDocument, output: OutputStream, style: Style, render: StatusRenderer): string[] {
   const width = widthOf(output);
-  return renderStatus(status, { style, width }).map((line) => wrapLine(line, width));
+  return render(status, { style, width }).map((line) => wrapLine(line, width));
 }
 
 /**
@@ -56,7 +60,11 @@ export function createJsonScreen(output: OutputStream): StatusScreen {
 /**
  * Creates a screen that appends a table for each change. Each table has a timestamp above it and an empty line below.
  */
-export function createAppendedScreen(output: OutputStream, style: Style): StatusScreen {
+export function createAppendedScreen(
+  output: OutputStream,
+  style: Style,
+  render: StatusRenderer = renderStatus,
+): StatusScreen {
   const stream = openResultStream(output);
   let isSeparated = true;
   const separate = (): void => {
@@ -69,7 +77,7 @@ export function createAppendedScreen(output: OutputStream, style: Style): Status
       // The empty line after a table is delayed until the next poll, so that this write can detect a closed pipe.
       separate();
       if (!isNew) return;
-      const lines = [style.faint(new Date().toISOString()), ...statusLines(status, output, style)];
+      const lines = [style.faint(new Date().toISOString()), ...statusLines(status, output, style, render)];
       stream.write(`${lines.map(asLine).join('\n')}\n`);
       isSeparated = false;
     },
@@ -79,13 +87,17 @@ export function createAppendedScreen(output: OutputStream, style: Style): Status
 }
 
 /** Shows one table and redraws it at every poll. */
-export async function createLiveScreen(output: OutputStream, style: Style): Promise<StatusScreen> {
+export async function createLiveScreen(
+  output: OutputStream,
+  style: Style,
+  render: StatusRenderer = renderStatus,
+): Promise<StatusScreen> {
   const view = await createLiveView(output, style);
   return {
     ...view,
     closed: new AbortController().signal,
     show(status) {
-      view.show(statusLines(status, output, style), new Date().toISOString());
+      view.show(statusLines(status, output, style, render), new Date().toISOString());
     },
   };
 }

@@ -10,6 +10,7 @@ import {
   createJsonScreen,
   createLiveScreen,
   type StatusDocument,
+  type StatusRenderer,
   type StatusScreen,
 } from '../../cli/terminal/status-screen.js';
 import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
@@ -18,13 +19,16 @@ import {
   checkStatus,
   watchStatus,
   withRenderedSuggestions,
+  type StatusCheck,
   type StatusResult,
   type StatusUpdate,
 } from '../../cluster/index.js';
 import { checkExternalServers, hasTimedOut } from '../../servers/health/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import type { ServicesStatus } from '../../services/status/index.js';
 
-type Check = Parameters<typeof watchStatus>[0];
+type Status = StatusResult & Partial<ServicesStatus<string>>;
+type Check = (after?: StatusCheck['view'], isRepeated?: boolean) => Promise<StatusCheck & { readonly status: Status }>;
 
 const WAIT_LONGER = 'if the members are only busy, run the same command with --timeout 20s';
 
@@ -36,6 +40,10 @@ To check a ZooKeeper that zkd does not manage, pass --connect, --docker, --kube 
   static override examples = [
     { description: 'Check the only ensemble on this engine', command: '<%= config.bin %> cluster status' },
     {
+      description: 'Also check its services, files and balancers',
+      command: '<%= config.bin %> cluster status --services',
+    },
+    {
       description: 'Give busy members more time to respond',
       command: '<%= config.bin %> cluster status zk --timeout 20s',
     },
@@ -46,6 +54,7 @@ To check a ZooKeeper that zkd does not manage, pass --connect, --docker, --kube 
   ];
   static override args = clusterOrServersArgument;
   static override flags = {
+    services: boolean({ summary: 'Also check the services, their files and balancers, and the agent.' }),
     watch: boolean({ char: 'w', summary: 'Keep checking until you press Ctrl-C.' }),
     ...intervalFlag({ default: '2s' }),
     ...probeTimeoutFlag,
@@ -58,17 +67,21 @@ To check a ZooKeeper that zkd does not manage, pass --connect, --docker, --kube 
     const parsed = await this.parse(ClusterStatus);
     const { watch, interval } = parsed.flags;
     const target = await this.targets.first();
-    const check = await this.#createCheck(target, parsed.flags, watch);
-    if (watch) return this.#watch(check, interval, target.route ? 'tunnel' : 'container engine');
+    const checkMembers = await this.#createCheck(target, parsed.flags, watch);
+    const { check, render } = parsed.flags.services
+      ? await this.#addServices(checkMembers, target, parsed.flags.timeout)
+      : { check: checkMembers, render: renderStatus };
+    if (watch) return this.#watch(check, render, interval, target.route ? 'tunnel' : 'container engine');
     const { status: result, view } = await check();
-    this.output.printReport(renderStatus(this.#toDocument(result), this.output.layout));
+    this.output.printReport(render(this.#toDocument(result), this.output.layout));
     if (!result.healthy) {
       setExitCode('negative');
       const causes = result.causes.map(({ member, cause }) => `member ${member}: ${cause}`);
+      const { suggestions, problems = [] } = this.#toDocument(result);
       this.output.explainNegativeJson(
         `Not healthy: ${this.output.fullTargetName}`,
-        causes,
-        this.#toDocument(result).suggestions,
+        [...causes, ...problems.map(({ message }) => message)],
+        [...suggestions, ...new Set(problems.flatMap(({ fix }) => fix ?? []))],
       );
       if (parsed.flags.timeout === undefined && !result.fault && view.members.some(hasTimedOut))
         this.output.suggestNext(WAIT_LONGER);
@@ -86,7 +99,21 @@ To check a ZooKeeper that zkd does not manage, pass --connect, --docker, --kube 
     return (after) => checkExternalServers(connection, { probe, after });
   }
 
-  #toDocument(status: StatusResult): StatusDocument {
+  async #addServices(
+    checkMembers: Check,
+    target: Target,
+    timeoutMs: number | undefined,
+  ): Promise<{ readonly check: Check; readonly render: StatusRenderer }> {
+    const { requireEnsemble, withServices, renderWithServices } = await import('../../cli/shared/services-status.js');
+    const query = { cluster: requireEnsemble(target), timeoutMs };
+    const check: Check = async (after, isRepeated) => {
+      const members = await checkMembers(after, isRepeated);
+      return { ...members, status: await withServices(members.status, query, this.agentHost) };
+    };
+    return { check, render: renderWithServices };
+  }
+
+  #toDocument(status: Status): StatusDocument {
     const rendered = withRenderedSuggestions(status, (suggestions) => this.output.suggestions.render(suggestions));
     return { connect: status.cluster.connect, ...rendered };
   }
@@ -95,9 +122,9 @@ To check a ZooKeeper that zkd does not manage, pass --connect, --docker, --kube 
    * Shows the status until an error occurs or the reader closes stdout. Returns the last status. `source` names what
    * may be unavailable for a while.
    */
-  async #watch(check: Check, intervalMs: number, source: string): Promise<StatusDocument> {
+  async #watch(check: Check, render: StatusRenderer, intervalMs: number, source: string): Promise<StatusDocument> {
     this.runsUntilInterrupted = true;
-    const screen = await this.#openScreen();
+    const screen = await this.#openScreen(render);
     let lastStatus: StatusDocument | undefined;
     using stack = new DisposableStack();
     stack.defer(() => screen.close());
@@ -113,12 +140,12 @@ To check a ZooKeeper that zkd does not manage, pass --connect, --docker, --kube 
     return lastStatus as StatusDocument;
   }
 
-  #openScreen(): Promise<StatusScreen> | StatusScreen {
+  #openScreen(render: StatusRenderer): Promise<StatusScreen> | StatusScreen {
     const { stdout } = this.context;
     if (this.output.isJson) return createJsonScreen(stdout);
     if (this.output.terminal.animated && stdout.isTTY === true)
-      return createLiveScreen(stdout, this.output.style.stdout);
-    return createAppendedScreen(stdout, this.output.style.stdout);
+      return createLiveScreen(stdout, this.output.style.stdout, render);
+    return createAppendedScreen(stdout, this.output.style.stdout, render);
   }
 
   #reportOutage(update: Exclude<StatusUpdate, { kind: 'status' }>, source: string): void {

@@ -1,7 +1,7 @@
 /** Runs HAProxy in a container in front of a registered service. Commands and other modules import only from here. */
 export { expiryWarning, parseCertificate, type Certificate } from './model/certificate.js';
 export type { HealthCheck } from './haproxy/checks.js';
-export { describeBalancers, listBalancers, type BalancerSummary } from './describe.js';
+export { describeBalancers, findNetworksToJoin, listBalancers, type BalancerSummary } from './describe.js';
 export { parseCustomLines } from './model/custom-lines.js';
 export { reconcileBalancers, type ReconcileLog } from './reconcile.js';
 export { DEFAULT_IMAGE, parseContainerName } from './model/names.js';

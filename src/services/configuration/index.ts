@@ -19,6 +19,7 @@ export {
   findNamedTarget,
   forgetTargets,
   readDeliveryStatus,
+  type DeliveryStatus,
   type TargetStatus,
 } from './delivery/delivery-status.js';
 export {

@@ -15,7 +15,7 @@ export { changedSettings, type Removal, type SettingChanges } from './definition
 export { CHANGEABLE_SETTINGS, hasItems, type ContainerSettings } from './definition/settings.js';
 export { checkRun, type AppWithoutPort, type DesiredApp, type RunRequest } from './run/run-plan.js';
 export type { JobStreams } from './jobs/job-input.js';
-export { createJobName, type Job, findAbandonedJobs } from './jobs/job-container.js';
+export { createJobName, type Job, findAbandonedJobs, isJob } from './jobs/job-container.js';
 export { adviseOnSharedName, describeSharedName } from './service-name.js';
 export { deriveServiceName } from './run/default-service.js';
 export { planContainers, type ConfigSource, type RunPreview } from './run/run-containers.js';

@@ -3,13 +3,19 @@ export { addressHolders, type AddressHolders } from './records/address-holders.j
 export { ADVERTISE_MODES } from './records/advertise.js';
 export { runAgent, type AgentContext, type AgentRules } from './agent/agent.js';
 export type { AgentLogEntry } from './agent/agent-log.js';
-export { findFilterMismatch, parseFilterTerm, toFilter } from './records/container-filter.js';
+export { findFilterMismatch, networkFilter, parseFilterTerm, toFilter } from './records/container-filter.js';
 export { describeLostNetwork } from './records/lost-network.js';
 export { classifyContainer, describeContainerState, hasStopped, findStateProblem } from './records/container-state.js';
 export { isInstanceOf, listServices } from './records/container-services.js';
 export { ContainerObserver, STOP_GRACE_MS } from './agent/container-observer.js';
 export { readDrift, type Drift } from './agent/drift.js';
-export { claimsAddresses, findAgent, hasClaimingAgent, type AgentPresence } from './agent/running-agent.js';
+export {
+  claimsAddresses,
+  findAgent,
+  hasClaimingAgent,
+  type AgentPresence,
+  type ProcessCheck,
+} from './agent/running-agent.js';
 export { describeAgentWait, startAgentCommand } from './agent/agent-advice.js';
 export { findObstacleToRepeat } from './agent/stored-rules.js';
 export { removeAutomaticHolders } from './agent/automatic-lease.js';
@@ -124,5 +130,6 @@ export {
 export { changeRestartMark, planDrainMark } from './records/drain-records.js';
 export { announceRestart, hasAnnouncedRestart, isRestartedOnPurpose } from './records/announced-restarts.js';
 export { acquireServiceLease, serviceLeasePath, type ServiceWork } from './agent/service-lease.js';
-export { explainMissing, readAgentView, type MissingRecord } from './agent/explain-missing.js';
+export { explainMissing, readAgentView, type AgentView, type MissingRecord } from './agent/explain-missing.js';
+export { listAgentRoots } from './agent/agent-roots.js';
 export type { ZkdRecord } from './records/records.js';

@@ -66,19 +66,29 @@ export type Condition =
 export const isOutOfOrder = (condition: Condition): condition is Extract<Condition, { cause: string }> =>
   'cause' in condition;
 
+/** Returns the condition as far as the marks and the engine decide it, which needs no request. */
+export function classifyCondition(
+  container: ContainerDetails,
+  marks: Marks,
+  session: ServingContext['session'],
+): Condition | undefined {
+  const isReplaced = marks.has(`replaced-${container.id}`);
+  if (marks.has(`drained-${container.id}`)) return { kind: 'drained' };
+  if (hasAnnouncedRestart(marks, container.id, session) && !isReplaced)
+    return { kind: 'pending', cause: 'another zkd command is restarting it' };
+  const state = classifyReplica(container, { crashLoop: 'distrust' });
+  if ('cause' in state) return { kind: 'failed', cause: state.cause };
+  return isReplaced ? { kind: 'drained' } : undefined;
+}
+
 /** The drain of a killed restart or delivery does not count, because every command ends it first. */
 export async function readCondition(
   container: ContainerDetails,
   marks: Marks,
   context: ServingContext,
 ): Promise<Condition> {
-  const isReplaced = marks.has(`replaced-${container.id}`);
-  if (marks.has(`drained-${container.id}`)) return { kind: 'drained' };
-  if (hasAnnouncedRestart(marks, container.id, context.session) && !isReplaced)
-    return { kind: 'pending', cause: 'another zkd command is restarting it' };
-  const state = classifyReplica(container, { crashLoop: 'distrust' });
-  if ('cause' in state) return { kind: 'failed', cause: state.cause };
-  if (isReplaced) return { kind: 'drained' };
+  const condition = classifyCondition(container, marks, context.session);
+  if (condition) return condition;
   try {
     const cause = await findObstacle(container, context);
     return cause === undefined ? { kind: 'serving' } : { kind: 'pending', cause };

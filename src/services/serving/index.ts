@@ -4,7 +4,14 @@ export { awaitAgent, isAgentRunning } from './await-agent.js';
 export { awaitBalanced } from './await-balanced.js';
 export { acceptsConnections, awaitReturn, awaitServing } from './await-serving.js';
 export { adviseOnBrokenBalancers, findBalancerFailures, rejectLastServer } from './balancer-guards.js';
-export { classifyReplica, isOutOfOrder, readCondition, type Condition, type ReplicaState } from './condition.js';
+export {
+  classifyCondition,
+  classifyReplica,
+  isOutOfOrder,
+  readCondition,
+  type Condition,
+  type ReplicaState,
+} from './condition.js';
 export {
   describeExit,
   detectCrash,

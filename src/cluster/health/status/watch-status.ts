@@ -9,10 +9,10 @@ import { systemClock, type Clock } from '../../../runtime/async/retry-until.js';
 import { type StatusCheck, type StatusResult } from './status.js';
 
 /** The result of one check. */
-export type StatusUpdate =
+export type StatusUpdate<Status extends StatusResult = StatusResult> =
   | {
       readonly kind: 'status';
-      readonly status: StatusResult;
+      readonly status: Status;
       /** Whether this is the first status, or anything other than the counters has changed. */
       readonly isNew: boolean;
     }
@@ -40,17 +40,17 @@ const CHECK_TIMEOUT_MS = 30_000;
  * when nothing is left of the ensemble, and with the error of the first check if that check fails. An ensemble of which
  * only the data volumes are left still exists, because `up` can use these volumes again.
  */
-export async function* watchStatus(
-  checkOnce: (after?: StatusCheck['view'], isRepeated?: boolean) => Promise<StatusCheck>,
+export async function* watchStatus<Check extends StatusCheck>(
+  checkOnce: (after?: StatusCheck['view'], isRepeated?: boolean) => Promise<Check>,
   options: WatchOptions,
-): AsyncGenerator<StatusUpdate, void, undefined> {
+): AsyncGenerator<StatusUpdate<Check['status']>, void, undefined> {
   const { intervalMs, signal, until, checkTimeoutMs = CHECK_TIMEOUT_MS, clock = systemClock } = options;
   const stopSignal = AbortSignal.any([signal, until]);
   let last: string | undefined;
   let isLost = false;
-  let check: StatusCheck | undefined;
+  let check: Check | undefined;
   // The first state and every changed state are verified with writes. In between, nothing is written.
-  const poll = async (): Promise<StatusCheck> => {
+  const poll = async (): Promise<Check> => {
     if (!check) return checkOnce();
     const readOnlyCheck = await checkOnce(check.view);
     const isUnchanged = JSON.stringify(withoutCounters(readOnlyCheck.status)) === last;

@@ -75,9 +75,14 @@ export async function removeAutomaticHolders(
   for (const name of await listChildNames(session, base)) {
     const path = joinPath(base, name);
     const { details } = await readHolder(session, path);
-    const { host, pid, startedAt } = details;
-    if (!isAutomaticHolder(details) || host !== hostname()) continue;
-    if (typeof pid !== 'number' || typeof startedAt !== 'string') continue;
-    if (isGone({ pid, startedAt })) await unlessMissing(session.delete(path));
+    const agent = localProcessOf(details);
+    if (agent && isGone(agent)) await unlessMissing(session.delete(path));
   }
+}
+
+/** Returns the process of a holder, if that is an automatic agent of this machine. */
+export function localProcessOf(details: LeaseDetails): ProcessIdentity | undefined {
+  const { host, pid, startedAt } = details;
+  if (!isAutomaticHolder(details) || host !== hostname()) return undefined;
+  return typeof pid === 'number' && typeof startedAt === 'string' ? { pid, startedAt } : undefined;
 }

@@ -14,7 +14,7 @@ import type { EngineView, Registration } from '../records/join-containers.js';
 import { withIdSource } from '../records/labels.js';
 import { readMarks } from '../records/marks.js';
 import { servicePath } from '../records/registry-paths.js';
-import { findAgent, type AgentPresence } from './running-agent.js';
+import { findAgent, type AgentPresence, type ProcessCheck } from './running-agent.js';
 
 export interface MissingRecord extends Omit<Omission, 'kind'> {
   /** `taken` if another instance has the record's path, and `unwritten` if nothing speaks against the record. */
@@ -35,10 +35,11 @@ export async function readAgentView(
   session: ZooKeeperSession,
   { engine: identity, containers }: EngineView,
   assumed: Partial<RegistrationRules> & Pick<RegistrationRules, 'root'>,
+  isRunning?: ProcessCheck,
 ): Promise<AgentView> {
   const ignoreDenial = ignoreError('Most causes do not depend on marks', { only: (error) => hasCode(error, 'denied') });
   const [agent, marks] = await Promise.all([
-    findAgent(session, identity.id, assumed.root),
+    findAgent(session, identity.id, assumed.root, isRunning),
     readMarks(session, identity.id).catch(ignoreDenial),
   ]);
   const facts: EngineFacts = {

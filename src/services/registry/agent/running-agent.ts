@@ -1,13 +1,14 @@
 /** An agent stores its rules in its lease, so that other commands can repeat its decisions. */
 import { hasCode } from '../../../errors.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
+import type { ProcessIdentity } from '../../../runtime/process/process-info.js';
 import { joinPath, listChildNames, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { ADVERTISE_MODES } from '../records/advertise.js';
 import { describeFilter, isSameFilter, readFilter, type ContainerFilter } from '../records/container-filter.js';
 import type { RegistrationRules } from '../records/desired-records.js';
 import { hasKnownServers, type RegistryIdentity } from '../ownership/identity.js';
 import { encodeName } from '../records/registry-paths.js';
-import { isAutomaticHolder } from './automatic-lease.js';
+import { isAutomaticHolder, localProcessOf } from './automatic-lease.js';
 import { AGENTS_PATH, agentLeasePath, readLeaseHolder } from './leader-lease.js';
 import { readStoredRules, type StoredRules } from './stored-rules.js';
 
@@ -58,16 +59,28 @@ export async function hasClaimingAgent(session: ZooKeeperSession, engineId: stri
   return holders.some((holder) => holder?.details['claimsAddresses'] === true);
 }
 
-/** Finds the agent that registers the containers of an engine below this root. */
-export async function findAgent(session: ZooKeeperSession, engineId: string, root: string): Promise<AgentPresence> {
+/** Says whether a process of this machine still runs. */
+export type ProcessCheck = (identity: ProcessIdentity) => boolean;
+
+/**
+ * Finds the agent that registers the containers of an engine below this root. A killed agent keeps its lease until its
+ * session expires. With `isRunning`, it counts as absent at once if it was an automatic one of this machine.
+ */
+export async function findAgent(
+  session: ZooKeeperSession,
+  engineId: string,
+  root: string,
+  isRunning?: ProcessCheck,
+): Promise<AgentPresence> {
   const path = agentLeasePath(engineId, root);
   const only = (error: unknown): boolean => hasCode(error, 'denied');
   const holder = await readLeaseHolder(session, path).catch(
     ignoreError('The state of the agent is reported as unknown', { only, fallback: 'unknown' as const }),
   );
-  if (typeof holder !== 'object') {
+  const local = typeof holder === 'object' ? localProcessOf(holder.details) : undefined;
+  if (typeof holder !== 'object' || (local && isRunning?.(local) === false)) {
     const stored = await readStoredRules(session, path);
-    return { state: holder ?? 'absent', filter: stored?.filter ?? [], stored };
+    return { state: holder === 'unknown' ? 'unknown' : 'absent', filter: stored?.filter ?? [], stored };
   }
   const { description, details } = holder;
   return {

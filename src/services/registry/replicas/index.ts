@@ -9,4 +9,4 @@ export {
   type SkippedReplica,
 } from './select.js';
 export { adviseOnId, noReplicasError, otherOwnerError } from './selection-errors.js';
-export { isUnrelated, type Replica } from './standing.js';
+export { assessReplica, isUnrelated, type Replica } from './standing.js';

@@ -1,0 +1,109 @@
+/** `cluster status --services`: opens the registries of a managed ensemble, and adds their status to the members'. */
+import type { StatusResult } from '../../cluster/index.js';
+import type { Engine } from '../../engine/index.js';
+import { hasCode, messageOf, ZkdError } from '../../errors.js';
+import { unlessAborted } from '../../runtime/process/interruption.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { findEnsembleServices } from '../../services/deployment/index.js';
+import { AgentStore } from '../../services/registry/detached/index.js';
+import { DEFAULT_ROOT, listAgentRoots, type ProcessCheck } from '../../services/registry/index.js';
+import {
+  readServicesStatus,
+  unknownStatus,
+  type OpenRegistry,
+  type ServicesStatus,
+} from '../../services/status/index.js';
+import { formatConnectString } from '../../zookeeper/index.js';
+import type { AgentHost } from '../agent/agent-host.js';
+import { ensembleTargetWithLogin, withChroot } from '../agent/ensemble-target.js';
+import { listRegistries, type ServiceRegistry } from '../agent/service-registries.js';
+import { renderStatus } from '../render/cluster/cluster.js';
+import { renderServicesStatus } from '../render/services/status.js';
+import { findEnsembleAgents } from '../target/ensemble-agents.js';
+import { connectStringOf, type Target } from '../target/target.js';
+import type { StatusRenderer } from '../terminal/status-screen.js';
+
+interface EnsembleQuery {
+  readonly cluster: string;
+  readonly timeoutMs: number | undefined;
+}
+
+const CONNECT_TIMEOUT_MS = 5000;
+
+/** Returns the name of the ensemble. Throws `usage` for other servers, whose services no label lists. */
+export function requireEnsemble(target: Target): string {
+  if (target.kind === 'ensemble') return target.cluster;
+  throw new ZkdError('usage', '--services requires the name of an ensemble that zkd manages', {
+    suggestions: [cmd`zkd containers ls`, cmd`zkd config status`],
+  });
+}
+
+/** Adds the services to the status of the members. The result is healthy only if both are. This starts no agent. */
+export async function withServices(
+  status: StatusResult,
+  query: EnsembleQuery,
+  host: AgentHost,
+): Promise<StatusResult & ServicesStatus<string>> {
+  const isDown = status.cluster.members.every(({ serves }) => serves === false);
+  const found = isDown ? unknownStatus('no member is serving') : await readEnsembleServices(query, host);
+  const problems = found.problems.map((problem) => {
+    const [fix = null] = problem.fix === null ? [] : host.output.suggestions.render([problem.fix]);
+    return { ...problem, fix };
+  });
+  return { ...status, ...found, problems, healthy: status.healthy && problems.length === 0 };
+}
+
+export const renderWithServices: StatusRenderer = (status, layout) => {
+  const { services = null, agents = null, problems = [] } = status;
+  return [...renderStatus(status, layout), '', ...renderServicesStatus({ services, agents, problems }, layout)];
+};
+
+async function readEnsembleServices(query: EnsembleQuery, host: AgentHost): Promise<ServicesStatus> {
+  const engine = await host.targets.context.engine();
+  const store = new AgentStore(host.context.env, await host.context.loadAgentProcesses());
+  const known = await findRegistries(query.cluster, engine, store);
+  try {
+    await using sessions = new AsyncDisposableStack();
+    const registries: OpenRegistry[] = [];
+    for (const [chroot, group] of Map.groupBy(known, ({ chroot }) => chroot)) {
+      const opened = await openChroot(chroot, query, host);
+      sessions.use(opened.session);
+      const ofAgents = await listAgentRoots(opened.session, (await engine.identify()).id);
+      const roots = new Set([...group.map(({ root }) => root), ...ofAgents]);
+      registries.push(...Array.from(roots, (root) => ({ ...opened, root })));
+    }
+    const { signal } = host;
+    const isRunning: ProcessCheck = (agent) => store.processes.isRunning(agent);
+    return await unlessAborted(readServicesStatus({ engine, registries, isRunning, signal }), signal);
+  } catch (error) {
+    if (!hasCode(error, 'zookeeper-unavailable', 'timeout', 'denied')) throw error;
+    const [cause = ''] = messageOf(error).split('\n');
+    return unknownStatus(cause, hasCode(error, 'denied') ? 'Check ZKD_AUTH and ZKD_AUTH_FILE' : null);
+  }
+}
+
+/** The default registry comes first, because that is where a container with only a label is expected. */
+async function findRegistries(cluster: string, engine: Engine, store: AgentStore): Promise<ServiceRegistry[]> {
+  const [{ replicas, balancers }, agents] = await Promise.all([
+    findEnsembleServices(cluster, engine),
+    findEnsembleAgents(cluster, engine, store),
+  ]);
+  return [
+    { root: DEFAULT_ROOT, chroot: null },
+    ...listRegistries(replicas, balancers),
+    ...agents.map(({ scope }) => scope),
+  ];
+}
+
+async function openChroot(
+  chroot: string | null,
+  { cluster, timeoutMs = CONNECT_TIMEOUT_MS }: EnsembleQuery,
+  host: AgentHost,
+): Promise<Omit<OpenRegistry, 'root'>> {
+  const { targets, signal } = host;
+  const target = await withChroot(ensembleTargetWithLogin(cluster, host), chroot, host);
+  const connect = connectStringOf(target) ?? undefined;
+  const connection = await targets.connect(target, { timeoutMs });
+  const session = await connection.open({ signal });
+  return { session, identity: { cluster, connect }, connect: connect && formatConnectString(connect) };
+}

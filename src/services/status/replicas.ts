@@ -1,0 +1,87 @@
+/** Describes the replicas of one service: its containers on this engine, and the instances that have only a record. */
+import { compare } from '../../runtime/compare.js';
+import {
+  addressHolders,
+  findStateProblem,
+  isDrained,
+  type MissingRecord,
+  type Registration,
+} from '../registry/index.js';
+import { classifyCondition, classifyReplica } from '../serving/index.js';
+import type { LocalReplica, RegistryFacts } from './read-registry.js';
+import type { ReplicaStatus } from './status.js';
+
+export interface DescribedReplica {
+  readonly status: ReplicaStatus;
+  /** Undefined if it is not a container of this engine. */
+  readonly local?: LocalReplica;
+  readonly records: readonly Registration[];
+  /** Why it has no valid record. */
+  readonly missing?: Pick<MissingRecord, 'kind' | 'cause'>;
+}
+
+type State = Pick<ReplicaStatus, 'state' | 'cause'>;
+
+const DRAINED: State = { state: 'drained', cause: 'it is drained' };
+const OUTDATED_RECORD = { kind: 'unwritten', cause: 'its record has the address of another container' } as const;
+const NO_RECORD = { kind: 'unwritten', cause: 'it has no record' } as const;
+
+/** The result is sorted by name. */
+export function describeReplicas(service: string, facts: RegistryFacts): DescribedReplica[] {
+  const records = facts.registrations.filter((record) => record.service === service && !record.stale);
+  const byInstance = Map.groupBy(records, ({ container, id }) => container?.id ?? id);
+  const holders = addressHolders(facts.view.containers);
+  const hasOtherAddress = ({ address, container }: Registration): boolean =>
+    address !== null && container !== null && holders.isHeldByOther(address, container.id);
+  const described: DescribedReplica[] = [];
+  for (const local of facts.replicas.filter(({ services }) => services.includes(service))) {
+    const own = byInstance.get(local.container.id) ?? [];
+    byInstance.delete(local.container.id);
+    const omission = local.missing.find((missing) => missing.service === service) ?? NO_RECORD;
+    if (own.length === 0) described.push(describeLocal({ local, records: [], missing: omission }, facts));
+    else if (own.some(hasOtherAddress))
+      described.push(describeLocal({ local, records: [], missing: OUTDATED_RECORD }, facts));
+    else described.push(describeLocal({ local, records: own }, facts));
+  }
+  for (const [id, own] of byInstance) described.push(describeRecorded(id, own));
+  return described.sort((a, b) => compare(a.status.name, b.status.name));
+}
+
+function describeLocal(
+  replica: Omit<DescribedReplica, 'status'> & { readonly local: LocalReplica },
+  facts: RegistryFacts,
+): DescribedReplica {
+  const { local, records, missing } = replica;
+  const { name, image } = local.container;
+  const { state, cause } = classifyLocal(local, records, facts);
+  const registered = missing === undefined;
+  return { ...replica, status: { name, image, state, registered, cause: cause ?? missing?.cause ?? null } };
+}
+
+function classifyLocal({ container }: LocalReplica, records: readonly Registration[], facts: RegistryFacts): State {
+  const { marks = new Set<string>() } = facts.agentView.facts;
+  const condition = classifyCondition(container, marks, facts.session);
+  if (condition?.kind === 'drained') return DRAINED;
+  if (condition?.kind === 'pending') return { state: 'restarting', cause: condition.cause };
+  const state = classifyReplica(container, { crashLoop: 'distrust' });
+  if ('cause' in state) return { state: state.kind, cause: state.cause };
+  if (state.kind === 'starting') return { state: 'starting', cause: findStateProblem(container) ?? null };
+  // A killed restart or delivery has left this drain.
+  if (isDrained(marks, container.id)) return DRAINED;
+  // A record may still be drained for a moment after the end of a drain.
+  const isDisabled = records.length > 0 && records.every(({ usable, drained }) => !usable && !drained);
+  return isDisabled ? classifyRecords(records) : { state: 'ready', cause: null };
+}
+
+function describeRecorded(id: string, records: readonly Registration[]): DescribedReplica {
+  const container = records[0]?.container;
+  const identity = { name: container?.name ?? id, image: container?.image ?? null };
+  return { records, status: { ...identity, ...classifyRecords(records), registered: true } };
+}
+
+function classifyRecords(records: readonly Registration[]): State {
+  if (records.some(({ usable }) => usable)) return { state: 'ready', cause: null };
+  if (records.some(({ drained }) => drained)) return DRAINED;
+  const problem = records.find((record) => record.problem !== null)?.problem;
+  return { state: 'disabled', cause: `its record ${problem ?? 'keeps it out of service'}` };
+}

@@ -1,0 +1,24 @@
+/** What the caller provides for a status of the services. */
+import type { Engine } from '../../engine/index.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import type { ProcessCheck, SelectedRegistry } from '../registry/index.js';
+
+export interface OpenRegistry {
+  /** The registries of one chroot share a session. */
+  readonly session: ZooKeeperSession;
+  readonly root: string;
+  readonly identity: SelectedRegistry;
+  /** The connection string for suggested commands, if the name of the ensemble does not select the chroot. */
+  readonly connect?: string;
+}
+
+export interface StatusRequest {
+  readonly engine: Engine;
+  /** A labelled container that none of them has registered is expected in the first one that would select it. */
+  readonly registries: readonly OpenRegistry[];
+  /** The names of the services to check. The default is all. */
+  readonly services?: readonly string[];
+  /** Without this, a killed agent counts as running until its session expires. */
+  readonly isRunning?: ProcessCheck;
+  readonly signal?: AbortSignal;
+}
