@@ -176,6 +176,7 @@ export {
   readDependentLabels,
   removeLeftBehind,
 } from './actions/lifecycle/run-dependents.js';
+export { withLabelledVolumes } from './actions/lifecycle/run-volumes.js';
 export {
   APP_LABEL,
   BALANCER_LABEL,

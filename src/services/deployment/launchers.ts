@@ -1,4 +1,5 @@
 /** The ways in which zkd itself creates and starts a container. */
+import { withLabelledVolumes } from '../../cluster/index.js';
 import { explicitAliases, type ContainerSpec } from '../../engine/index.js';
 import { SERVICE_LABEL } from '../registry/index.js';
 import type { Launcher } from './create-replica.js';
@@ -10,12 +11,13 @@ interface LaunchContext extends NeighbourContext {
   readonly observer: { warn(text: string): void };
 }
 
-/** Returns the launcher of a container with exactly this specification, apart from docker's proxies. */
+/** Returns the launcher of a container with this specification, to which only proxies and volume labels are added. */
 export function launcherOf(spec: ContainerSpec, { engine, observer }: LaunchContext): Launcher {
-  return {
-    create: async () => ({ id: await createWithProxies(engine, spec, observer), name: spec.name }),
-    start: (id) => engine.startContainer(id),
+  const create: Launcher['create'] = async () => {
+    const id = await createWithProxies(engine, withLabelledVolumes(spec), observer);
+    return { id, name: spec.name };
   };
+  return { create, start: (id) => engine.startContainer(id) };
 }
 
 /**

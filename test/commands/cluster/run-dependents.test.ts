@@ -180,8 +180,25 @@ describe('a temporary ensemble', () => {
   it('removes the anonymous volumes of its services, and keeps the named ones', async () => {
     world.engine.addImage('db:1', { volumes: ['/own'] });
     await succeed(`${RUN} --volume named:/named db:1`);
-    await endRun('ci');
+    expect(await endRun('ci')).toContainEqual(expect.stringMatching(/: docker volume rm named$/));
     expect(await world.engine.listVolumes({})).toMatchObject([{ name: 'named' }]);
+  });
+
+  it('names the volumes of its removed containers and those that it has reused, but no others', async () => {
+    await startRun('other');
+    await succeed(`${RUN} --cluster other --volume others:/data web:1`);
+    await world.engine.createVolume('reused', {});
+    await succeed('containers:run --cluster ci --service db --port 80 --volume reused:/data web:1');
+    await succeed('containers:run --cluster ci --service old --port 80 --volume early:/a --volume gone:/b web:1');
+    await succeed('containers:rm old --cluster ci --force');
+    await world.engine.removeVolume('gone');
+    expect(await endRun('ci')).toContainEqual(expect.stringMatching(/: docker volume rm early reused$/));
+  });
+
+  it('names no volume if it leaves none', async () => {
+    world.engine.addImage('db:1', { volumes: ['/own'] });
+    await succeed(`${RUN} db:1`);
+    expect(await endRun('ci')).not.toContainEqual(expect.stringContaining('volume'));
   });
 
   it('replaces a container with other settings only if an earlier run with its name has created it', async () => {

@@ -8,7 +8,8 @@ import { LABEL, networkName } from '../../model/names.js';
 import { hasOwnLabel, selectWithOwnLabel } from '../../observe/app-containers.js';
 import { DEPENDENT_LABEL } from '../../model/owner-labels.js';
 
-const ensembleNameOf = (labels: Labels): string | undefined =>
+/** Returns the name of the temporary ensemble for which a container or a volume was created. */
+export const ensembleNameOf = (labels: Labels): string | undefined =>
   /^([^/]+)\/[^/]+$/.exec(labels[DEPENDENT_LABEL] ?? '')?.[1];
 
 /** Returns the labels of a new container for this ensemble. There are none unless the ensemble is temporary. */

@@ -17,6 +17,7 @@ import type { UpContext } from '../../gather/up-context.js';
 import type { UpRequest } from '../../plan/up-request.js';
 import { issueRunUser, removeRunFiles, withRunFiles } from '../users/run-user.js';
 import { findDependents, findRemovableDependents } from './run-dependents.js';
+import { findLeftVolumes } from './run-volumes.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../../action-context.js';
@@ -101,11 +102,22 @@ async function tryExportLogs(name: string, directory: string, context: ActionCon
 async function tryRemoveEnsemble(name: string, context: ActionContext): Promise<void> {
   try {
     const findServices = (): Promise<ContainerSummary[]> => findRemovableDependents(name, context.engine);
-    await takeDown({ name, services: true, volumes: true, force: true }, { ...context, findServices });
+    const request = { name, services: true, volumes: true, force: true };
+    const { services } = await takeDown(request, { ...context, findServices });
+    await reportLeftVolumes(name, services?.keptVolumes ?? [], context).catch(
+      ignoreError('The ensemble has been removed'),
+    );
   } catch (error) {
     context.signal.throwIfAborted();
     context.observer.warn(`Ensemble "${name}" could not be removed: ${messageOf(error)}`);
   }
+}
+
+async function reportLeftVolumes(name: string, keptVolumes: readonly string[], context: ActionContext): Promise<void> {
+  const volumes = await findLeftVolumes(name, keptVolumes, context.engine);
+  if (volumes.length === 0) return;
+  const removal = cmd`docker volume rm ${volumes}`;
+  context.observer.warn(advice`Named volumes are kept, so the next run gets their data. To remove them: ${removal}`);
 }
 
 /** Returns the process that owns the ensemble, or undefined if there is none or the ensemble cannot be read. */
