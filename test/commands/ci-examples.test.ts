@@ -29,7 +29,8 @@ describe('the examples for CI', () => {
   );
 
   it('include the script of the README, which is run as part of the guide', () => {
-    expect(findCodeBlock(read('README.md'), 'trap ')).toBe(findCodeBlock(read('docs/ci.md'), 'trap '));
+    for (const text of ['./test.sh', 'pipefail'])
+      expect(findCodeBlock(read('README.md'), text)).toBe(findCodeBlock(read('docs/ci.md'), text));
   });
 
   it('pass actionlint', { tags: ['actionlint'] }, () => {
