@@ -187,3 +187,4 @@ export {
   suggestServiceRemovals,
 } from './observe/app-containers.js';
 export { createPortCheck } from './placement/port-choice.js';
+export { canSetDnsOptions } from './placement/dns-options.js';

@@ -91,3 +91,4 @@ export {
 export type { ExecResult, FileEntry } from './container-io.js';
 export { hasLostNetwork, startOnNetwork } from './reconnect.js';
 export { describeKill, shutDownAndStart, shutDownContainer } from './shut-down.js';
+export { PODMAN_DOMAIN } from './docker/podman.js';

@@ -13,6 +13,8 @@ interface FakeSlot {
   port: string;
   weight: string;
   isUsed: boolean;
+  /** The id that HAProxy looks up instead of using `address`. */
+  name?: string;
 }
 
 interface FakeMaster {
@@ -24,6 +26,7 @@ interface FakeMaster {
 }
 
 const FREE: FakeSlot = { address: '127.0.0.1', port: '9', weight: '1', isUsed: false };
+const NO_ADDRESS = '-';
 const OWNER = { uid: 99, gid: 99, mode: 0o600 };
 
 export class FakeHaproxy {
@@ -39,25 +42,48 @@ export class FakeHaproxy {
   readonly down = new Set<string>();
   /** The addresses of host names; null if the lookup times out. */
   readonly hosts = new Map<string, string | null>();
+  /** Whether the containers have the engine's name server, as on a network that a user has created. */
+  hasNameServer = false;
   /** The modes of the script that have changed something, in order. */
   readonly changes: string[] = [];
   readonly #masters = new Map<string, FakeMaster>();
+  readonly #engine: FakeEngine;
 
   constructor(engine: FakeEngine) {
+    this.#engine = engine;
     const others = engine.onExec;
     engine.onExec = (container, options) =>
       options.command[0] === 'perl' ? this.#run(container, options) : (others?.(container, options) ?? {});
   }
 
-  /** Returns the used slots as `show servers state` would report them: `s1 10.0.0.1:80 1`. */
+  /** Returns the used slots that have an address, as `show servers state` would report them: `s1 10.0.0.1:80 1`. */
   servers(container: FakeContainer): string[] {
-    return this.#master(container).slots.flatMap(({ isUsed, address, port, weight }, index) =>
-      isUsed ? [`s${index + 1} ${address}:${port} ${weight}`] : [],
+    return this.#resolveSlots(container).flatMap(({ isUsed, address, port, weight }, index) =>
+      isUsed && address !== NO_ADDRESS ? [`s${index + 1} ${address}:${port} ${weight}`] : [],
     );
   }
 
   worker(container: FakeContainer): number {
     return this.#master(container).worker;
+  }
+
+  #resolveSlots(container: FakeContainer): FakeSlot[] {
+    return this.#master(container).slots.map((slot) => {
+      const { name } = slot;
+      if (name === undefined) return slot;
+      const found = this.#findContainer(name);
+      const [network] = found?.state === 'running' ? found.networks.values() : [];
+      return { ...slot, address: network?.address ?? NO_ADDRESS };
+    });
+  }
+
+  #findContainer(id: string): FakeContainer | undefined {
+    try {
+      return this.#engine.container(id);
+    } catch {
+      // The container has been removed.
+      return undefined;
+    }
   }
 
   #run(container: FakeContainer, { command, stdin }: ExecOptions): Partial<ExecResult> {
@@ -101,13 +127,19 @@ export class FakeHaproxy {
   }
 
   #show(container: FakeContainer): string {
-    const files = { configuration: read(container, CONFIGURATION_FILE), memory: read(container, MEMORY_FILE) };
+    const files = {
+      configuration: read(container, CONFIGURATION_FILE),
+      memory: read(container, MEMORY_FILE),
+      'resolv.conf': `nameserver ${this.hasNameServer ? '127.0.0.11' : '10.0.0.53'}\n`,
+    };
     if (this.unresponsive.has(container.name)) return formatSections({ ...files, proc: '', state: '' });
-    const { reloads, failed, worker, slots } = this.#master(container);
+    const { reloads, failed, worker } = this.#master(container);
+    const slots = this.#resolveSlots(container);
     const proc = `#<PID> <type> <reloads> <uptime> <version>\n1 master ${reloads} [failed: ${failed}] 0d00h00m00s 2.6.12\n# workers\n${worker} worker 0 0d00h00m00s 2.6.12\n# programs\n\n`;
-    const rows = slots.map(({ address, port, weight, isUsed }, index) => {
-      const isUp = isUsed && !this.down.has(`${address}:${port}`);
-      return `3 servers ${index + 1} s${index + 1} ${address} ${isUp ? 2 : 0} ${isUsed ? 4 : 5} ${weight} 1 0 1 0 1 6 0 0 0 - ${port} - 0 0 - - 0`;
+    const rows = slots.map(({ address, port, weight, isUsed, name = '-' }, index) => {
+      const admin = (isUsed ? 4 : 5) + (address === NO_ADDRESS ? 32 : 0);
+      const isUp = admin === 4 && !this.down.has(`${address}:${port}`);
+      return `3 servers ${index + 1} s${index + 1} ${address} ${isUp ? 2 : 0} ${admin} ${weight} 1 0 1 0 1 6 0 0 0 ${name} ${port} - 0 0 - - 0`;
     });
     const state = `1\n# be_id be_name srv_id srv_name\n${rows.join('\n')}\n\n`;
     return formatSections({ ...files, proc, state, ...this.#failures(slots) });
@@ -149,6 +181,9 @@ const read = (container: FakeContainer, path: string): string => container.files
 function slotsIn(configuration: string): FakeSlot[] {
   return configuration.split('\n').flatMap((line): FakeSlot[] => {
     const [, , address = '', port = '', weight = ''] = /^ +server (\S+) (.+):(\d+) weight (\d+)$/.exec(line) ?? [];
+    const [, name, namedPort = '', namedWeight = ''] =
+      /^ +server \S+ (\w+):(\d+) weight (\d+) init-addr /.exec(line) ?? [];
+    if (name !== undefined) return [{ name, address: NO_ADDRESS, port: namedPort, weight: namedWeight, isUsed: true }];
     if (address !== '') return [{ address: address.replace(/^\[(.*)\]$/, '$1'), port, weight, isUsed: true }];
     const [, first, last] = /^ +server-template s (\d+)-(\d+) /.exec(line) ?? [];
     return first === undefined ? [] : Array.from({ length: Number(last) - Number(first) + 1 }, () => ({ ...FREE }));
@@ -161,6 +196,7 @@ function command({ slots }: FakeMaster, line: string): void {
   if (!slot) return;
   const [word = '', value = '', , port = ''] = what.split(' ');
   if (word === 'addr') Object.assign(slot, { address: value, port });
+  if (word === 'fqdn') slot.name = value;
   if (word === 'weight') slot.weight = value;
   if (word === 'state') slot.isUsed = value === 'ready';
 }

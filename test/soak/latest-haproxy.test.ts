@@ -17,5 +17,6 @@ await import('../e2e/lb/lifecycle.test.js');
 await import('../e2e/lb/clients.test.js');
 await import('../e2e/lb/certificate.test.js');
 await import('../e2e/lb/changes.test.js');
+await import('../e2e/lb/addresses.test.js');
 // This file comes last, because it stops the ensemble, and the sessions of all the others expire.
 await import('./lb-without-registry.test.js');

@@ -1,13 +1,9 @@
 /** Describes the container of a balancer, and the files written to it before its first start. Pure. */
 import type { ContainerSpec, FileEntry } from '../../engine/index.js';
 import type { Certificate } from './model/certificate.js';
-import SCRIPT from './haproxy/inside.pl';
 import { CONFIGURATION_FILE, FOLDER, HAPROXY_UID, MEMORY_FILE, PORT, MASTER_SOCKET } from './model/names.js';
 import { balancerLabels, type CreationSettings } from './model/settings.js';
 import { MIB } from '../../runtime/bytes.js';
-
-/** A command prefix that corrects the server addresses in the configuration, and then runs the rest of the command. */
-const START_WRAPPER = ['sh', '-c', 'perl -e "$0" start; exec "$@"', SCRIPT];
 
 export function balancerContainer(
   name: string,
@@ -24,7 +20,7 @@ export function balancerContainer(
     user: `${HAPROXY_UID}:${HAPROXY_UID}`,
     // Master-worker mode: a reload starts a new worker. The master's socket is a file in HAProxy's own folder, so no
     // network can reach it.
-    command: [...START_WRAPPER, 'haproxy', '-W', '-db', '-S', `${MASTER_SOCKET},mode,600`, '-f', CONFIGURATION_FILE],
+    command: ['haproxy', '-W', '-db', '-S', `${MASTER_SOCKET},mode,600`, '-f', CONFIGURATION_FILE],
     labels: balancerLabels(settings),
     network: settings.network,
     // The engine's default network does not support aliases.

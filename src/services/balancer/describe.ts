@@ -7,9 +7,22 @@ import { PORT } from './model/names.js';
 import { parseMemory } from './servers/hold.js';
 import { readStateAfterChecks } from './haproxy/inside.js';
 import { findBalancers, readSettings, type Balancer } from './observe.js';
-import { slotsInUse } from './haproxy/running.js';
+import { slotsInUse, type RunningSlot } from './haproxy/running.js';
+import { findServerContainers } from './servers/server-containers.js';
 import { serverKey } from './servers/servers.js';
 import { formatPublication, type Mode } from './model/settings.js';
+
+/** The status of a server that HAProxy does not check, or whose check reaches another container. */
+const LOST_STATUS = 'NOADDR';
+
+export interface BalancerServer {
+  /** The `address:port` to which HAProxy sends requests, or the last one if the container has stopped. */
+  readonly server: string;
+  /** The short id of the container, if it is on the balancer's network. */
+  readonly container: string | null;
+  /** Whether the server passes its health check, and its address belongs to no other container. */
+  readonly up: boolean;
+}
 
 export interface BalancerSummary {
   readonly name: string;
@@ -37,6 +50,8 @@ export interface BalancerSummary {
   /** The number of servers that pass their health check; null if HAProxy does not respond. */
   readonly up: number | null;
   readonly total: number | null;
+  /** Empty if HAProxy does not respond. */
+  readonly servers: readonly BalancerServer[];
   /** The number of open connections to servers, including drained ones; null if unknown. */
   readonly connections: number | null;
   /** The result of each server's health check if no server is up; otherwise empty. */
@@ -73,7 +88,7 @@ export async function describeBalancers(engine: Engine, balancers: readonly Bala
 
 export async function describeBalancer(engine: Engine, balancer: Balancer): Promise<BalancerSummary> {
   const { name, container, creation } = balancer;
-  const [settings, { used, failedChecks, held, problem }, openConnections] = await Promise.all([
+  const [settings, { servers, failedChecks, held, problem }, openConnections] = await Promise.all([
     readSettings(engine, balancer),
     queryHaproxy(engine, balancer),
     container.state === 'running' ? readConnections(engine, container.id) : undefined,
@@ -98,8 +113,9 @@ export async function describeBalancer(engine: Engine, balancer: Balancer): Prom
     furtherLines: settings.furtherLines.length,
     holdMs: settings.holdMs,
     slots: settings.slots,
-    up: used?.filter(({ isUp }) => isUp).length ?? null,
-    total: used?.length ?? null,
+    up: servers?.filter(({ up }) => up).length ?? null,
+    total: servers?.length ?? null,
+    servers: servers ?? [],
     connections: openConnections?.filter(({ localPort }) => localPort !== PORT).length ?? null,
     failedChecks,
     held,
@@ -110,14 +126,14 @@ export async function describeBalancer(engine: Engine, balancer: Balancer): Prom
 }
 
 interface HaproxyState {
-  readonly used: ReturnType<typeof slotsInUse> | undefined;
+  readonly servers: readonly BalancerServer[] | undefined;
   readonly failedChecks: readonly HealthCheck[];
   readonly held: number;
   readonly problem: string | null;
 }
 
-async function queryHaproxy(engine: Engine, { container }: Balancer): Promise<HaproxyState> {
-  const unknown = (problem: string): HaproxyState => ({ used: undefined, failedChecks: [], held: 0, problem });
+async function queryHaproxy(engine: Engine, { container, creation }: Balancer): Promise<HaproxyState> {
+  const unknown = (problem: string): HaproxyState => ({ servers: undefined, failedChecks: [], held: 0, problem });
   if (container.state !== 'running') return unknown(`the container is not running (${container.state})`);
   try {
     const { running, memory, failedChecks } = await readStateAfterChecks(engine, container.id);
@@ -125,10 +141,35 @@ async function queryHaproxy(engine: Engine, { container }: Balancer): Promise<Ha
     const heldKeys = new Set(parseMemory(memory).flatMap(({ key, isHeld }) => (isHeld ? [key] : [])));
     const used = slotsInUse(running.slots);
     const held = used.filter((slot) => heldKeys.has(serverKey(slot))).length;
-    return { used, failedChecks, held, problem: null };
+    return { ...(await describeServers(engine, creation.network, used, failedChecks)), held, problem: null };
   } catch (error) {
     return unknown(messageOf(error));
   }
+}
+
+/** Describes the servers. HAProxy's health check alone is not enough, because another container may have passed it. */
+async function describeServers(
+  engine: Engine,
+  network: string,
+  slots: readonly RunningSlot[],
+  checks: readonly HealthCheck[],
+): Promise<Pick<HaproxyState, 'servers' | 'failedChecks'>> {
+  const containers = await findServerContainers(engine, network);
+  const isLost = (slot: RunningSlot): boolean => slot.isUnresolved || containers.isOutdated(slot);
+  const servers = slots.map((slot) => ({
+    server: serverKey(slot),
+    container: slot.container ?? null,
+    up: slot.isUp && !isLost(slot),
+  }));
+  if (servers.some(({ up }) => up)) return { servers, failedChecks: [] };
+  const lost = slots.filter(isLost).map((slot) => ({
+    server: serverKey(slot),
+    status: LOST_STATUS,
+    code: null,
+    reason: `Container ${slot.container} no longer has this address`,
+  }));
+  const lostKeys = new Set(slots.filter((slot) => isLost(slot) && !slot.isUnresolved).map(serverKey));
+  return { servers, failedChecks: [...checks.filter(({ server }) => !lostKeys.has(server)), ...lost] };
 }
 
 /**
@@ -140,7 +181,7 @@ export async function findNetworksToJoin(
   { failedChecks, network }: BalancerSummary,
 ): Promise<string[]> {
   const unreachableAddresses = failedChecks
-    .filter(({ status }) => !status.startsWith('L7'))
+    .filter(({ status }) => !status.startsWith('L7') && status !== LOST_STATUS)
     .map(({ server }) => server.replace(/:\d+$/, ''));
   if (unreachableAddresses.length === 0) return [];
   const containers = await engine.listContainers({});

@@ -2,8 +2,11 @@
  * Compares HAProxy's state with the desired state, and plans the change. Commands to HAProxy's socket are enough while
  * the servers fit into the existing slots and no setting changes. Anything else requires a reload. Pure.
  */
-import { backendOf, formatConfiguration, reloadRelevantPart, slotName, type Slots } from './haproxy/configuration.js';
-import type { RunningSlot } from './haproxy/running.js';
+import { backendOf, formatConfiguration, reloadRelevantPart, type Slots } from './haproxy/configuration.js';
+import { nameOf, type NameServer } from './haproxy/name-server.js';
+import { hasServer, type RunningSlot } from './haproxy/running.js';
+import { slotCommands } from './haproxy/slot-commands.js';
+import { containerKey } from './servers/server-containers.js';
 import { serverKey, type Server } from './servers/servers.js';
 import { MAX_SLOTS, type LiveSettings } from './model/settings.js';
 
@@ -32,29 +35,45 @@ export interface CurrentState {
   readonly configuration: string;
 }
 
-export function planHaproxyChange(
-  current: CurrentState,
-  desired: { readonly servers: readonly Server[]; readonly settings: LiveSettings; readonly service?: string },
-): HaproxyPlan {
+export interface DesiredState {
+  readonly servers: readonly Server[];
+  readonly settings: LiveSettings;
+  readonly service?: string;
+  /** The name server at which HAProxy looks up the servers that have a container. */
+  readonly nameServer?: NameServer;
+  /** The short id of the balancer's own container. */
+  readonly ownId?: string;
+}
+
+export function planHaproxyChange(current: CurrentState, desired: DesiredState): HaproxyPlan {
+  const { nameServer, ownId } = desired;
   const count = slotCount(current.slots.length, desired.servers.length, desired.settings.slots);
   const settings = { ...desired.settings, slots: count };
-  const slots = assignSlots(current.slots, desired.servers, count);
-  const configuration = formatConfiguration(settings, slots, desired.service);
-  const reason = findReloadReason(current, count, configuration);
-  const commands = reason === null ? runtimeCommands(current.slots, slots, backendOf(settings)) : [];
+  const slots = assignSlots(current.slots, desired, count);
+  const configuration = formatConfiguration(settings, slots, desired.service, nameServer);
+  const reason = findReloadReason(current, { slots, configuration }, nameServer);
+  const context = { backend: backendOf(settings), nameServer, ownId };
+  const commands = reason === null ? slotCommands(current.slots, slots, context) : [];
   return {
     kind: classifyChange(reason, commands, configuration !== current.configuration),
     commands,
     slots,
     configuration,
     reason,
-    ...diffServers(current.slots, desired.servers),
+    ...diffServers(current.slots, slots, nameServer),
   };
 }
 
-function findReloadReason(current: CurrentState, count: number, configuration: string): HaproxyPlan['reason'] {
-  if (count !== current.slots.length) return 'slots';
-  return reloadRelevantPart(configuration) === reloadRelevantPart(current.configuration) ? null : 'shape';
+function findReloadReason(
+  current: CurrentState,
+  { slots, configuration }: Pick<HaproxyPlan, 'slots' | 'configuration'>,
+  nameServer: NameServer | undefined,
+): HaproxyPlan['reason'] {
+  if (slots.length !== current.slots.length) return 'slots';
+  if (reloadRelevantPart(configuration) !== reloadRelevantPart(current.configuration)) return 'shape';
+  const mustLoseName = (server: Server | null, index: number): boolean =>
+    server !== null && nameOf(server, nameServer) === undefined && current.slots[index]?.isNamed === true;
+  return slots.some(mustLoseName) ? 'slots' : null;
 }
 
 function classifyChange(
@@ -80,75 +99,52 @@ function slotCount(current: number, needed: number, requested: number): number {
 
 /**
  * Assigns servers to slots. Existing servers keep theirs. New servers get free slots first, and then the slots of
- * servers that are being removed.
+ * servers that are being removed. A slot that has had a name takes a fixed address only by a reload, so servers with a
+ * name prefer such slots, and the others avoid them.
  */
-function assignSlots(current: readonly RunningSlot[], servers: readonly Server[], count: number): Slots {
-  const desired = new Map(servers.map((server) => [serverKey(server), server]));
+function assignSlots(current: readonly RunningSlot[], { servers, nameServer }: DesiredState, count: number): Slots {
+  const hasName = (server: Server): boolean => nameOf(server, nameServer) !== undefined;
+  const keyOf = (server: Server): string => (hasName(server) ? containerKey(server) : serverKey(server));
+  const unassigned = new Map(servers.map((server) => [keyOf(server), server]));
+  const attached = servers.filter(({ isDetached }) => !isDetached);
+  const byAddress = new Map(attached.map((server) => [serverKey(server), server]));
   const slots = Array.from({ length: count }, (_, index): Server | null => {
     const slot = current[index];
-    const server = slot?.isUsed ? desired.get(serverKey(slot)) : undefined;
-    if (server) desired.delete(serverKey(server));
-    return server ?? null;
+    if (!slot?.isUsed) return null;
+    // The container of a server may have been unknown so far.
+    const server = unassigned.get(keyOf(slot)) ?? (hasName(slot) ? undefined : byAddress.get(serverKey(slot)));
+    return server && unassigned.delete(keyOf(server)) ? server : null;
   });
-  const unassigned = [...slots.keys()].filter((index) => slots[index] === null);
-  const free = [
-    ...unassigned.filter((index) => current[index]?.isUsed !== true),
-    ...unassigned.filter((index) => current[index]?.isUsed === true),
-  ];
-  for (const server of desired.values()) slots[free.shift() ?? slots.length] = server;
+  const fill = (added: readonly Server[], prefersNamed: boolean): void => {
+    const rank = (index: number): number => {
+      const { isUsed = false, isNamed = false } = current[index] ?? {};
+      return (isUsed ? 2 : 0) + (isNamed === prefersNamed ? 0 : 1);
+    };
+    const free = [...slots.keys()].filter((index) => slots[index] === null).sort((a, b) => rank(a) - rank(b));
+    for (const server of added) slots[free.shift() ?? slots.length] = server;
+  };
+  const { named = [], fixed = [] } = Object.groupBy(unassigned.values(), (one) => (hasName(one) ? 'named' : 'fixed'));
+  fill(named, true);
+  fill(fixed, false);
   return slots;
-}
-
-/**
- * Returns the socket commands that change the current slots into the desired ones. New servers are added before old
- * ones are removed. A server in maintenance finishes its open requests, even if its slot is reused.
- */
-function runtimeCommands(current: readonly RunningSlot[], slots: Slots, backend: string): string[] {
-  const steps = current.map((slot, index) => ({
-    slot,
-    name: `${backend}/${slotName(index)}`,
-    server: slots[index] ?? null,
-  }));
-  const isReplaced = ({ slot, server }: (typeof steps)[number]): boolean =>
-    slot.isUsed && (server === null || serverKey(slot) !== serverKey(server));
-  const added = steps.filter(({ slot, server }) => server !== null && !slot.isUsed);
-  const replaced = steps.filter(isReplaced);
-  const retained = steps.filter((step) => step.slot.isUsed && !isReplaced(step));
-  return [
-    ...added.flatMap(({ name, server }) => fillSlotCommands(name, server)),
-    ...retained.flatMap(({ name, slot, server }) =>
-      server && server.weight !== slot.weight ? [`set server ${name} weight ${server.weight}`] : [],
-    ),
-    ...replaced.flatMap(({ name, server }) => [`set server ${name} state maint`, ...fillSlotCommands(name, server)]),
-  ];
-}
-
-/**
- * Returns the commands that put a server into a slot. The slot must be in maintenance, so that no request goes to a
- * half-configured server. HAProxy considers a server healthy when its maintenance ends, so the server gets its weight
- * only after it has been marked as down. Its health checks then bring it up.
- */
-function fillSlotCommands(name: string, server: Server | null): string[] {
-  if (!server) return [];
-  return [
-    `set server ${name} addr ${server.address} port ${server.port}`,
-    `set server ${name} weight 0`,
-    `set server ${name} state ready`,
-    `set server ${name} health down`,
-    `set server ${name} weight ${server.weight}`,
-  ];
 }
 
 function diffServers(
   current: readonly RunningSlot[],
-  servers: readonly Server[],
+  slots: Slots,
+  nameServer: NameServer | undefined,
 ): Pick<HaproxyPlan, 'added' | 'removed' | 'reweighted'> {
-  const before = new Map(current.filter(({ isUsed }) => isUsed).map((slot) => [serverKey(slot), slot.weight]));
-  const after = new Map(servers.map((server) => [serverKey(server), server.weight]));
-  const keys = [...after.keys()];
-  return {
-    added: keys.filter((key) => !before.has(key)),
-    removed: [...before.keys()].filter((key) => !after.has(key)),
-    reweighted: keys.filter((key) => before.has(key) && before.get(key) !== after.get(key)),
-  };
+  const added: string[] = [];
+  const removed: string[] = [];
+  const reweighted: string[] = [];
+  for (const [index, server] of slots.entries()) {
+    const slot = current[index];
+    if (slot && server && hasServer(slot, server, nameServer)) {
+      if (slot.weight !== server.weight) reweighted.push(serverKey(server));
+      continue;
+    }
+    if (slot?.isUsed) removed.push(serverKey(slot));
+    if (server) added.push(serverKey(server));
+  }
+  return { added, removed, reweighted };
 }

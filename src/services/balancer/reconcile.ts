@@ -72,6 +72,8 @@ interface WatchedRoot {
   readonly controller: AbortController;
   done: Promise<void>;
   view: RegistryView | undefined;
+  /** Whether the connection was lost since the view was read, so that the view must not change any server. */
+  isOutdated: boolean;
 }
 
 class Reconciler {
@@ -84,6 +86,8 @@ class Reconciler {
   readonly #owners: ServerOwners;
   /** When the next pass is due, unless a balancer needs an earlier one. */
   #nextPassAtMs = 0;
+  /** Whether the observer gets the engine's events. Without them, it may take a running container for stopped. */
+  #isObserving = true;
   readonly #loop = new ReconcileLoop();
   readonly #pauses: PauseDetector;
 
@@ -103,7 +107,10 @@ class Reconciler {
     const events = observeContainers(this.#request.engine, this.#observer, {
       signal,
       onRefresh: () => this.#owners.prune([...this.#roots.values()].flatMap(({ view }) => view ?? [])),
-      onAvailabilityChange: () => this.#loop.wake(),
+      onAvailabilityChange: (outage) => {
+        this.#isObserving = outage === undefined;
+        this.#loop.wake();
+      },
     });
     const nextPassAtMs = (): number => Math.min(this.#nextPassAtMs, this.#balancers.nextPassAtMs);
     await this.#loop.run({ pass: () => this.#pass(), nextPassAtMs }, signal);
@@ -115,14 +122,16 @@ class Reconciler {
 
   /**
    * Starts a pass if a container's change matters. Changes of servers are normally reported by the registry. So an
-   * event of a container other than a balancer matters in only two cases: the container has taken over a server's
-   * address, or it has stopped while a balancer keeps servers that are no longer registered.
+   * event of a container other than a balancer matters in only three cases: the container has taken over a server's
+   * address, it has stopped while a balancer keeps servers that are no longer registered, or the registry is
+   * unavailable.
    */
   #onContainerChange(id: string): void {
     this.#owners.addLocalContainer(id);
     const isBalancer = this.#observer.find(id)?.labels[LABEL.role] === ROLE;
     const mayEndHold = this.#balancers.isHoldingServers && !this.#observer.isUp(id);
-    if (isBalancer || this.#owners.hasTakenAddress(id) || mayEndHold) this.#loop.wake();
+    const isUnreported = this.#roots.values().some(({ isOutdated }) => isOutdated);
+    if (isBalancer || this.#owners.hasTakenAddress(id) || mayEndHold || isUnreported) this.#loop.wake();
   }
 
   async #pass(): Promise<void> {
@@ -227,13 +236,13 @@ class Reconciler {
         throw new Error(
           `no permission to read the instances of "${creation.service}", so the servers are left unchanged`,
         );
-      const ended = this.#owners.listStoppedServers();
+      const ended = this.#isObserving ? this.#owners.listStoppedServers() : undefined;
       const synced = await syncBalancer(this.#bindToView(watched), {
         name,
         containerId: container.id,
         network: creation.network,
         service: creation.service,
-        instances,
+        instances: watched.isOutdated ? undefined : instances,
         windowMs,
         ended,
       });
@@ -287,8 +296,8 @@ class Reconciler {
   }
 
   /**
-   * Reads the registry again after this process was suspended. Its sessions may have expired unnoticed, and another
-   * process may have given the balancers newer servers.
+   * Reads the registry again after this process was suspended or disconnected. Its sessions may have expired
+   * unnoticed, and another process may have given the balancers newer servers.
    */
   #discardViews(): void {
     this.#followRoots(new Set());
@@ -304,24 +313,34 @@ class Reconciler {
     for (const root of desired) {
       if (this.#roots.has(root)) continue;
       const controller = new AbortController();
-      const watched: WatchedRoot = { controller, view: undefined, done: Promise.resolve() };
+      const watched: WatchedRoot = { controller, view: undefined, isOutdated: false, done: Promise.resolve() };
       watched.done = this.#followRoot(root, watched);
       this.#roots.set(root, watched);
     }
   }
 
-  /**
-   * Watches one registry root. Keeps the last view while the registry is unavailable, so that no server is removed
-   * because of an outage.
-   */
+  /** Watches one registry root. While the registry is unavailable, its last view is marked as outdated. */
   async #followRoot(root: string, watched: WatchedRoot): Promise<void> {
     const { open, log } = this.#request;
     const signal = AbortSignal.any([this.#request.signal, watched.controller.signal]);
-    const onOutage = (error: unknown): void => this.#registryFailures.reportFailure(error);
+    const onOutage = (error: unknown): void => {
+      watched.isOutdated = true;
+      this.#registryFailures.reportFailure(error);
+    };
     await retryUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
-      for await (const view of followRegistry({ root }, { open, signal, onConnection: log.connection })) {
+      let hasLostConnection = false;
+      const onConnection = (isConnected: boolean): void => {
+        log.connection(isConnected);
+        // A watch catches up node by node, and does not report when it is complete.
+        if (isConnected && hasLostConnection) this.#discardViews();
+        if (isConnected) return;
+        hasLostConnection = true;
+        watched.isOutdated = true;
+      };
+      for await (const view of followRegistry({ root }, { open, signal, onConnection })) {
         recovered();
         watched.view = view;
+        watched.isOutdated = hasLostConnection;
         this.#owners.addRecords(view);
         this.#registryFailures.reportRecovery();
         this.#loop.wake();

@@ -34,10 +34,10 @@ export class ServerOwners {
     return networks.some(({ address }) => (this.#addressOwners.get(address) ?? id) !== id);
   }
 
-  /** Returns the keys of the servers whose containers on this engine have exited or are being stopped. */
-  listStoppedServers(): ReadonlySet<string> {
+  /** Returns the ids of the containers on this engine that have exited or are being stopped, by their servers. */
+  listStoppedServers(): ReadonlyMap<string, string> {
     const hasEnded = (id: string): boolean => this.#localContainers.has(id) && !this.#observer.isUp(id);
-    return new Set([...this.#serverContainers].flatMap(([key, id]) => (hasEnded(id) ? [key] : [])));
+    return new Map([...this.#serverContainers].filter(([, id]) => hasEnded(id)));
   }
 
   /** Drops containers that are neither registered nor known to the engine any more. */

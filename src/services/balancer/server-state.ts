@@ -1,8 +1,7 @@
 /** Reads the state that a balancer has for the servers of one container. */
 import { readConnections, type Engine } from '../../engine/index.js';
-import { parseContainerIds } from './haproxy/configuration.js';
 import { readHaproxyState } from './haproxy/inside.js';
-import { slotsInUse } from './haproxy/running.js';
+import { slotsInUse, type RunningSlot } from './haproxy/running.js';
 import type { Balancer } from './observe.js';
 import { isServerOf, type ServingContainer } from './servers/container-servers.js';
 import { parseHosts } from './servers/hosts.js';
@@ -18,18 +17,14 @@ export interface ServerState {
   readonly unidentifiedPorts: readonly number[];
 }
 
-type Server = ReturnType<typeof slotsInUse>[number] & { readonly container: string | undefined };
-
 /** Returns undefined if HAProxy does not respond. */
 async function readServers(
   engine: Engine,
   { container }: Balancer,
-): Promise<{ readonly servers: Server[]; readonly hosts: ReturnType<typeof parseHosts> } | undefined> {
-  const { running, configuration, memory } = await readHaproxyState(engine, container.id);
+): Promise<{ readonly servers: RunningSlot[]; readonly hosts: ReturnType<typeof parseHosts> } | undefined> {
+  const { running, memory } = await readHaproxyState(engine, container.id);
   if (!running) return undefined;
-  const owners = parseContainerIds(configuration);
-  const servers = slotsInUse(running.slots).map((slot) => ({ ...slot, container: owners.get(slot.name) }));
-  return { servers, hosts: parseHosts(memory) };
+  return { servers: slotsInUse(running.slots), hosts: parseHosts(memory) };
 }
 
 /** Selects the containers that fail the balancer's health check. It queries the balancer only once. */

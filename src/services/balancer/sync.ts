@@ -2,12 +2,15 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { AddressedRegistration } from '../registry/index.js';
+import { newerFormatError } from '../../runtime/stored-format.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { Certificate } from './model/certificate.js';
-import { parseContainerIds } from './haproxy/configuration.js';
+import { parseVersion } from './haproxy/configuration.js';
 import { findCustomLineError } from './model/custom-lines.js';
-import { isServerOf, type ServingContainer } from './servers/container-servers.js';
-import { decideHold, formatMemory, parseMemory, type HoldDecision, type HoldInput } from './servers/hold.js';
+import { CONFIGURATION_VERSION } from './model/names.js';
+import { chooseServers } from './servers/choose-servers.js';
+import type { ServingContainer } from './servers/container-servers.js';
+import { formatMemory, parseMemory, type HoldDecision } from './servers/hold.js';
 import { latestAddresses, parseHosts, type Hosts } from './servers/hosts.js';
 import {
   applyHaproxyChange,
@@ -16,10 +19,11 @@ import {
   type ChangeOutcome,
   type RunningState,
 } from './haproxy/inside.js';
-import { planHaproxyChange, type HaproxyPlan } from './plan.js';
-import { slotsMatch, slotsInUse } from './haproxy/running.js';
-import { findServerContainers } from './servers/server-containers.js';
-import { listDrainedKeys, hostNamesOf, serverKey, toServers, type Server } from './servers/servers.js';
+import { findNameServer } from './haproxy/name-server.js';
+import { planHaproxyChange, type DesiredState, type HaproxyPlan } from './plan.js';
+import { hasServer, slotsMatch, slotsInUse, type RunningSlot } from './haproxy/running.js';
+import { findServerContainers, shortIdOf } from './servers/server-containers.js';
+import { hostNamesOf, serverKey, type Server } from './servers/servers.js';
 import { readLiveSettings, type LiveSettings } from './model/settings.js';
 
 export interface SyncRequest {
@@ -29,16 +33,19 @@ export interface SyncRequest {
   /** The balancer's network. */
   readonly network: string;
   readonly service: string;
-  /** The instances of the service, as `selectBalanced` returns them. */
-  readonly instances: readonly AddressedRegistration[];
+  /**
+   * The instances of the service, as `selectBalanced` returns them. Undefined while the registry is unavailable: the
+   * balancer then keeps its servers, and only their addresses are corrected.
+   */
+  readonly instances: readonly AddressedRegistration[] | undefined;
   /** Settings to change; absent ones stay as they are. */
   readonly settings?: Partial<LiveSettings>;
   /** The certificate in these settings, if HAProxy may not have it yet. */
   readonly certificate?: Certificate;
   /** The session timeout: servers that disappear within this time may have a common cause. */
   readonly windowMs: number;
-  /** The servers (`address:port`) whose containers are known to have exited or to be stopping. */
-  readonly ended?: ReadonlySet<string>;
+  /** The ids of the containers that have exited or are stopping, by the `address:port` of their records. */
+  readonly ended?: ReadonlyMap<string, string>;
   /** Limits the update to the servers of this container. Other servers stay as they are, whatever the registry says. */
   readonly only?: ServingContainer;
 }
@@ -70,8 +77,8 @@ const MAX_ATTEMPTS = 5;
 export async function syncBalancer(engine: Engine, request: SyncRequest): Promise<SyncOutcome> {
   const lookups = await lookUpAddresses(engine, request);
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
-    const { decision, settings, synced } = await planSync(engine, request, lookups);
-    if (await applyWithHealthChecks(engine, request, decision, settings)) return synced;
+    const { decision, synced } = await planSync(engine, request, lookups);
+    if (await applyWithHealthChecks(engine, request, decision)) return synced;
   }
   const { name } = request;
   throw new ZkdError('conflict', `Cannot update balancer "${name}": other processes keep changing it`, {
@@ -93,7 +100,7 @@ interface AddressLookups {
 }
 
 async function lookUpAddresses(engine: Engine, request: SyncRequest): Promise<AddressLookups> {
-  const names = hostNamesOf(request.instances);
+  const names = hostNamesOf(request.instances ?? []);
   const [answers, containers] = await Promise.all([
     lookUpHosts(engine, request.containerId, names),
     findServerContainers(engine, request.network),
@@ -105,40 +112,37 @@ async function planSync(
   engine: Engine,
   request: SyncRequest,
   { names, answers, containers }: AddressLookups,
-): Promise<{ readonly decision: SyncDecision; readonly settings: LiveSettings; readonly synced: SyncOutcome }> {
-  const instances = containers.withoutOutdated(request.instances);
-  const state = await readHaproxyState(engine, request.containerId);
-  const { running } = state;
-  if (!running) throw noResponseError(request.name);
-  const { only } = request;
+): Promise<{ readonly decision: SyncDecision; readonly synced: SyncOutcome }> {
+  const { name, containerId, instances, only } = request;
+  const state = await readHaproxyState(engine, containerId);
+  const { running, configuration } = state;
+  requireKnownFormat(name, configuration);
+  if (!running) throw noResponseError(name);
   const knownHosts = parseHosts(state.memory);
-  const hosts = new Map([...(only ? knownHosts : []), ...latestAddresses(names, answers, knownHosts)]);
-  const { servers, leftOut } = toServers(instances, hosts);
-  const settings = { ...readLiveSettings(state.configuration), ...request.settings };
-  const containerIds = parseContainerIds(state.configuration);
-  const present = slotsInUse(running.slots).map((slot) => ({ ...slot, container: containerIds.get(slot.name) }));
-  const memory = parseMemory(state.memory);
-  const isSelected = (server: Server): boolean => !only || isServerOf(only, server, hosts);
-  const selected = containers.identify(servers, present).filter(isSelected);
-  const untouched = present.filter((server) => !isSelected(server));
-  const holdInput: HoldInput = {
-    registered: servers,
-    present,
-    memory,
+  const keepsHosts = only !== undefined || instances === undefined;
+  const hosts = new Map([...(keepsHosts ? knownHosts : []), ...latestAddresses(names, answers, knownHosts)]);
+  const settings = { ...readLiveSettings(configuration), ...request.settings };
+  const nameServer = findNameServer(state.resolvConf, request.network);
+  const { servers, leftOut, held } = chooseServers({
+    ...request,
+    containers,
+    hosts,
+    resolvesIds: nameServer !== undefined,
+    present: slotsInUse(running.slots),
+    memory: parseMemory(state.memory),
     now: Date.now(),
     holdMs: settings.holdMs,
-    windowMs: request.windowMs,
-    ended: new Set([
-      ...(request.ended ?? []),
-      ...containers.listOutdatedKeys(present),
-      ...listDrainedKeys(instances, hosts),
-    ]),
-  };
-  const held: HoldDecision = only ? { kept: [], memory, untilMs: null } : decideHold(holdInput);
-  const current = { slots: running.slots, configuration: state.configuration };
-  const desiredServers = [...untouched, ...selected, ...held.kept];
-  const plan = planHaproxyChange(current, { servers: desiredServers, settings, service: request.service });
-  return { decision: { state, hosts, held, plan }, settings, synced: { ...summaryOf(plan, held), leftOut } };
+  });
+  const desired = { servers, settings, service: request.service, nameServer, ownId: shortIdOf(containerId) };
+  const plan = planHaproxyChange({ slots: running.slots, configuration }, desired);
+  return { decision: { state, hosts, held, desired, plan }, synced: { ...summaryOf(plan, held), leftOut } };
+}
+
+/** Throws `refused` if a newer zkd has written the configuration of a balancer. */
+export function requireKnownFormat(name: string, configuration: string): void {
+  const versions = { version: parseVersion(configuration), known: CONFIGURATION_VERSION };
+  const error = newerFormatError(`The configuration of balancer "${name}"`, versions, { balancer: name });
+  if (error) throw error;
 }
 
 const summaryOf = (plan: HaproxyPlan, { kept, untilMs }: HoldDecision): Omit<SyncOutcome, 'leftOut'> => ({
@@ -155,29 +159,37 @@ interface SyncDecision {
   readonly state: RunningState;
   readonly hosts: Hosts;
   readonly held: HoldDecision;
+  readonly desired: DesiredState;
   readonly plan: HaproxyPlan;
 }
 
 /**
  * Applies the decision. HAProxy considers all servers healthy after a reload, so servers that are new or down are left
- * out of a reload, and added afterwards.
+ * out of a reload, and added afterwards. A server without an address stays, because it cannot get requests.
  */
 async function applyWithHealthChecks(
   engine: Engine,
   request: SyncRequest,
   decision: SyncDecision,
-  settings: LiveSettings,
 ): Promise<RunningState | undefined> {
   const { state, plan } = decision;
+  const { nameServer, settings } = decision.desired;
+  const needsNoCheck = (server: Server, slot: RunningSlot | undefined): boolean => {
+    if (nameServer && server.isDetached) return true;
+    return slot !== undefined && slot.isUp && hasServer(slot, server, nameServer);
+  };
   const servers = plan.slots.filter((server) => server !== null);
-  const upKeys = new Set(state.running?.slots.filter(({ isUp }) => isUp).map(serverKey));
-  const healthy = servers.filter((server) => upKeys.has(serverKey(server)));
+  const healthy = plan.slots.flatMap((server, index) =>
+    server && needsNoCheck(server, state.running?.slots[index]) ? [server] : [],
+  );
   if (plan.kind !== 'reload' || healthy.length === servers.length) return apply(engine, request, decision);
-  const desired = { settings: { ...settings, slots: plan.slots.length }, service: request.service };
+  const desired = { ...decision.desired, settings: { ...settings, slots: plan.slots.length } };
   const applyServers = (from: RunningState, subset: readonly Server[]): Promise<RunningState | undefined> => {
     const current = { configuration: from.configuration, slots: from.running?.slots ?? [] };
     const subsetPlan = planHaproxyChange(current, { ...desired, servers: subset });
-    return apply(engine, request, { ...decision, state: from, plan: subsetPlan });
+    // Without the new servers, the plan may no longer ask for the reload that makes room for them.
+    const kind = from === state ? 'reload' : subsetPlan.kind;
+    return apply(engine, request, { ...decision, state: from, plan: { ...subsetPlan, kind } });
   };
   const reloaded = await applyServers(state, healthy);
   return reloaded && applyServers(reloaded, servers);
@@ -189,7 +201,7 @@ async function applyWithHealthChecks(
 async function apply(
   engine: Engine,
   { name, containerId, certificate }: SyncRequest,
-  { state, hosts, held, plan }: SyncDecision,
+  { state, hosts, held, desired, plan }: SyncDecision,
 ): Promise<RunningState | undefined> {
   const memory = formatMemory(held.memory, hosts);
   if (plan.kind === 'nothing' && memory === state.memory) return state;
@@ -205,7 +217,7 @@ async function apply(
   if (outcome.kind === 'stale') return undefined;
   if (outcome.kind !== 'done')
     throw findCustomLineError(outcome.output, configuration) ?? changeFailedError(name, outcome);
-  if (slotsMatch(outcome.state.running?.slots ?? [], plan.slots)) return outcome.state;
+  if (slotsMatch(outcome.state.running?.slots ?? [], plan.slots, desired.nameServer)) return outcome.state;
   throw new ZkdError('failure', `HAProxy of balancer "${name}" did not accept all servers`, {
     details: { balancer: name },
   });

@@ -166,8 +166,8 @@ async function previewStart(
   const settings = { ...before, ...pickLiveSettings(request.explicit) };
   const [current] = existing ? await readFiles(context.engine, existing) : [''];
   const { configuration } = await buildInitialFiles({ ...request, network, settings, existing }, context);
-  const present = parseServers(current).map(serverKey);
-  const desired = parseServers(configuration).map(serverKey);
+  const present = [...parseServers(current).values()].map(serverKey);
+  const desired = [...parseServers(configuration).values()].map(serverKey);
   const added = desired.filter((server) => !present.includes(server));
   const removed = present.filter((server) => !desired.includes(server));
   const changes = { how: 'runtime', added, removed, reweighted: [] } as const;

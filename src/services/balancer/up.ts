@@ -19,14 +19,15 @@ import {
 import { choosePublication } from './choose-port.js';
 import { describeBalancer } from './describe.js';
 import { defaultNameOf } from './model/names.js';
-import { decideHold, formatMemory, parseMemory } from './servers/hold.js';
+import { formatMemory, parseMemory } from './servers/hold.js';
 import { latestAddresses, parseHosts } from './servers/hosts.js';
 import { asBalancer, readFiles, readSettings, type Balancer } from './observe.js';
 import { planHaproxyChange } from './plan.js';
+import { chooseServers } from './servers/choose-servers.js';
 import { findServerContainers } from './servers/server-containers.js';
-import { listDrainedKeys, hostNamesOf, toServers } from './servers/servers.js';
+import { hostNamesOf } from './servers/servers.js';
 import { DEFAULTS, type LiveSettings } from './model/settings.js';
-import { syncBalancer } from './sync.js';
+import { requireKnownFormat, syncBalancer } from './sync.js';
 import {
   resolveCreationSettings,
   chooseContainerStep,
@@ -90,7 +91,8 @@ async function attemptUp(request: UpRequest, refusedPorts: readonly number[], co
   const lines = [
     ...(leftBehind ? [describeLeftBehind(leftBehind)] : []),
     ...(containerStep.action === 'keep' ? [] : [containerStep.text]),
-    ...describeServerChanges(servers),
+    // A HAProxy that has just started is reloaded to use the engine's name server, which is a part of its start.
+    ...describeServerChanges(keepsRunning(containerStep) ? servers : { ...servers, how: 'runtime' }),
     ...(keepsRunning(containerStep) ? describeSettingsChange(before, settings, servers) : []),
   ];
   const container = await engine.findContainer(id);
@@ -138,29 +140,30 @@ interface InitialFilesRequest {
 /**
  * Returns the files with which HAProxy starts. They contain the registered servers, and any unregistered servers that
  * the existing balancer still keeps, so that clients never see an empty balancer. Host names get their last known
- * addresses, because they can be looked up only inside the running container.
+ * addresses, because they can be looked up only inside the running container. The engine's name server is
+ * known only there too, so all servers start with their current addresses.
  */
 export async function buildInitialFiles(
   { settings, existing, windowMs, service, network }: InitialFilesRequest,
   { engine, instances }: UpContext,
 ): Promise<BalancerFiles> {
   const containers = await findServerContainers(engine, network);
-  const registered = containers.withoutOutdated(await instances());
+  const registered = await instances();
   const [configuration, memory] = existing ? await readFiles(engine, existing) : ['', ''];
+  if (existing) requireKnownFormat(existing.name, configuration);
   const hosts = latestAddresses(hostNamesOf(registered), new Map(), parseHosts(memory));
-  const { servers } = toServers(registered, hosts);
-  const present = parseServers(configuration);
-  const held = decideHold({
-    registered: servers,
-    present,
-    ended: new Set([...containers.listOutdatedKeys(present), ...listDrainedKeys(registered, hosts)]),
+  const { servers, held } = chooseServers({
+    instances: registered,
+    containers,
+    hosts,
+    resolvesIds: false,
+    present: [...parseServers(configuration).values()],
     memory: parseMemory(memory),
     now: Date.now(),
     holdMs: settings.holdMs,
     windowMs,
   });
-  const desired = { servers: [...containers.identify(servers, present), ...held.kept], settings, service };
-  const plan = planHaproxyChange({ slots: [], configuration: '' }, desired);
+  const plan = planHaproxyChange({ slots: [], configuration: '' }, { servers, settings, service });
   return { configuration: plan.configuration, memory: formatMemory(held.memory, hosts) };
 }
 

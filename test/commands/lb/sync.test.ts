@@ -1,19 +1,10 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import { server, useRunningBalancer, world } from '../../support/fixtures/running-balancer.js';
+import { server, swapAddresses, useRunningBalancer, world } from '../../support/fixtures/running-balancer.js';
 import { signalsFromNow } from '../../support/signals.js';
 import { CONNECT } from '../../support/worlds/znode-world.js';
 
 useRunningBalancer();
-
-/** Swaps the addresses of two containers, as a restart may. Their records keep the old addresses. */
-function swapAddresses(...names: [string, string]): void {
-  const [one, other] = names.map((name) => world.engine.container(name).networks.get('app'));
-  if (!one || !other) return;
-  const { address } = one;
-  one.address = other.address;
-  other.address = address;
-}
 
 describe('a balancer', () => {
   it('does not send TCP connections to a UDP port of its service', async () => {
@@ -62,22 +53,6 @@ describe('lb sync', () => {
     await new Promise((resolve) => setTimeout(resolve, 320));
     expect((await world.run('sync', [])).stdout).toMatch(/^zkd-lb-web: removed /);
     expect(world.servers()).toEqual([]);
-  });
-
-  it('removes a server whose address now belongs to a container of another service', async () => {
-    await world.serve('other', 'other-1');
-    const address = await server('web-1');
-    swapAddresses('web-1', 'other-1');
-    expect((await world.run('sync', [])).stdout).toBe(`zkd-lb-web: removed ${address} (on ${CONNECT})\n`);
-    expect(world.servers()).toEqual([expect.stringContaining(await server('web-2'))]);
-  });
-
-  it('does not hold a server whose address another container has now', async () => {
-    await world.serve('other', 'other-1');
-    swapAddresses('web-1', 'other-1');
-    world.forget('web');
-    await world.run('sync', []);
-    expect(world.servers()).toEqual([expect.stringContaining(await server('web-2'))]);
   });
 
   it('starts over after a concurrent change, and gives up if the changes do not stop', async () => {
@@ -328,7 +303,7 @@ describe('lb sync --watch', () => {
       world.engine.emitEvent('other-1', 'start');
     };
     const { stdout } = await watch([atFirstPass(restart), [/removed/, stop]]);
-    expect(stdout).toBe(`zkd-lb-web: removed ${address}\n`);
+    expect(stdout).toBe(`zkd-lb-web: added ${await server('web-1')}; removed ${address}\n`);
   });
 
   it('does not hold servers whose containers were stopped, even if no others are left', async () => {

@@ -102,6 +102,9 @@ describe('lb up', () => {
         slots: 16,
         up: 1,
         total: 1,
+        servers: [
+          { server: expect.stringMatching(/:80$/) as string, container: expect.any(String) as string, up: true },
+        ],
         failedChecks: [],
         held: 0,
         registry: 'zoo-1:2181,zoo-2:2182',

@@ -159,7 +159,8 @@ describe('a configuration that HAProxy rejects', () => {
     });
     const after = await readHaproxyState(engine, name);
     expect(after.configuration).toBe(before.configuration);
-    expect(after.running).toMatchObject({ master: { failed: 0, isFresh: true, reloads: 2 } });
+    const reloads = (before.running?.master.reloads ?? 0) + 2;
+    expect(after.running).toMatchObject({ master: { failed: 0, isFresh: true, reloads } });
     // A change that is based on an outdated state is not applied.
     expect(
       await applyHaproxyChange(engine, name, { ...before, memory: 'other\n' }, { ...reload, configuration: taken }),

@@ -50,6 +50,7 @@ export const balancerList = (style: Style): ListView<BalancerSummary> => ({
     { title: 'CERTIFICATE', wide: true, cell: ({ certificate }) => certificate?.names.join(' ') ?? '-' },
     { title: 'HOLD', wide: true, cell: ({ holdMs }) => formatDurationMs(holdMs) },
     { title: 'SLOTS', wide: true, cell: ({ slots }) => String(slots) },
+    { title: 'ADDRESSES', wide: true, cell: ({ servers }) => servers.map(({ server }) => server).join(' ') || '-' },
     { title: 'CONNS', dropOrder: 3, cell: ({ connections }) => String(connections ?? '-') },
     { title: 'NOTE', isNote: true, cell: (balancer) => noteOf(balancer, style) },
   ],

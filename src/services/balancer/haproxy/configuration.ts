@@ -5,10 +5,11 @@
  */
 import { createHash } from 'node:crypto';
 import { formatCustomLines } from '../model/custom-lines.js';
-import { BACKEND, FOLDER, GUARDED_BACKEND, PORT } from '../model/names.js';
+import { BACKEND, CONFIGURATION_VERSION, FOLDER, GUARDED_BACKEND, PORT } from '../model/names.js';
 import { serverKey, type Server } from '../servers/servers.js';
 import { liveSettingsLine, type LiveSettings } from '../model/settings.js';
 import { HANDOVER_RULE, handoverSections, withoutHandover } from './handover.js';
+import { nameOf, resolversSection, RESOLVING_DEFAULTS, type NameServer } from './name-server.js';
 
 /** The server of each slot, starting with slot 1; null means that the slot is free. */
 export type Slots = readonly (Server | null)[];
@@ -23,21 +24,29 @@ export const backendOf = ({ certificate, furtherLines }: LiveSettings): string =
 
 /**
  * Returns the text of haproxy.cfg. `service` is used only to give the balancers on one host different cookie names,
- * because browsers ignore the port when they send cookies.
+ * because browsers ignore the port when they send cookies. With a `nameServer`, HAProxy looks up the servers that have
+ * a container.
  */
-export function formatConfiguration(settings: LiveSettings, slots: Slots, service = ''): string {
+export function formatConfiguration(
+  settings: LiveSettings,
+  slots: Slots,
+  service = '',
+  nameServer?: NameServer,
+): string {
   const isHttp = settings.mode === 'http';
   const modeDefaults = isHttp ? [...HTTP_DEFAULTS, `timeout server ${settings.requestTimeoutMs}ms`] : TCP_DEFAULTS;
   return [
     '# Written by zkd: what is changed by hand is lost.',
     liveSettingsLine(settings),
-    ...containerLines(slots),
+    `# version ${CONFIGURATION_VERSION}`,
+    ...(nameServer ? [] : containerLines(slots)),
     'global',
     // After a reload the old worker finishes its requests; connections that last longer than this are closed.
     ...indent([`hard-stop-after ${isHttp ? hardStopTimeout(settings) : '1h'}`, 'mworker-max-reloads 20']),
     // A server counts as healthy from the start of HAProxy until its first check, so that check must not be delayed.
     ...indent(['max-spread-checks 1ms']),
     ...formatCustomLines(settings.furtherLines, 'global'),
+    ...(nameServer ? resolversSection(nameServer) : []),
     'defaults',
     ...indent(modeDefaults),
     ...indent([...COMMON_DEFAULTS, ...KEEPALIVE_DEFAULTS]),
@@ -51,7 +60,8 @@ export function formatConfiguration(settings: LiveSettings, slots: Slots, servic
     ...indent(backendLines(settings, service)),
     // The custom lines precede the servers, because "default-server" applies only to the servers after it.
     ...formatCustomLines(settings.furtherLines, 'backend'),
-    ...indent(slotLines(slots)),
+    ...indent(nameServer ? [RESOLVING_DEFAULTS] : []),
+    ...indent(slotLines(slots, nameServer)),
     ...handoverSections(settings.mode, backendOf(settings)),
     '',
   ].join('\n');
@@ -68,29 +78,34 @@ export const reloadRelevantPart = (configuration: string): string =>
     .filter((line) => !/^(#|\s*server(-template)? s\d* )/.test(line))
     .join('\n');
 
-/** Parses the servers out of a configuration. */
-export function parseServers(configuration: string): Server[] {
-  const containers = parseContainerIds(configuration);
-  const lines = [...configuration.matchAll(/^[ \t]*server (s\d+) (?:\[([^\]\s]+)\]|([^:\s]+)):(\d+) weight (\d+)$/gm)];
-  return lines.map(([, slot = '', bracketed, plain, port, weight]) => ({
-    address: bracketed ?? plain ?? '',
-    port: Number(port),
-    weight: Number(weight),
-    container: containers.get(slot),
-  }));
+/** Returns the version of a configuration's format; undefined for version 1. */
+export const parseVersion = (configuration: string): string | undefined =>
+  /^# version (\S+)$/m.exec(configuration)?.[1];
+
+const SERVER_LINE =
+  /^[ \t]*server (s\d+) (?:\[([^\]\s]+)\]|([^:\s]+)):(\d+) weight (\d+)(?: disabled| init-addr none # (?:now|last) (\S+))?$/gm;
+
+/** Parses the servers out of a configuration, by slot. */
+export function parseServers(configuration: string): ReadonlyMap<string, Server> {
+  const comments = configuration.matchAll(/^# container (s\d+) (\w+)$/gm);
+  const containers = new Map(comments.map(([, slot, id]) => [slot, id]));
+  const servers = new Map<string, Server>();
+  for (const [, slot = '', bracketed, host = '', port, weight, noted] of configuration.matchAll(SERVER_LINE)) {
+    servers.set(slot, {
+      address: noted ?? bracketed ?? host,
+      port: Number(port),
+      weight: Number(weight),
+      container: noted === undefined ? containers.get(slot) : host.split('.')[0],
+    });
+  }
+  return servers;
 }
 
-/**
- * Returns the comments that name each server's container. `inside.pl` looks up the containers' addresses at startup.
- */
+/** Returns the comments that name each server's container, for a balancer whose server lines have only addresses. */
 const containerLines = (slots: Slots): string[] =>
   slots.flatMap((server, index) =>
     server?.container === undefined ? [] : [`# container ${slotName(index)} ${server.container}`],
   );
-
-/** Parses the ids of the servers' containers out of a configuration, by slot. */
-export const parseContainerIds = (configuration: string): ReadonlyMap<string, string> =>
-  new Map([...configuration.matchAll(/^# container (s\d+) (\w+)$/gm)].map(([, slot = '', id = '']) => [slot, id]));
 
 const indent = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
 
@@ -169,12 +184,23 @@ function httpCheckLines({ checkPath, checkHost, checkStatus }: LiveSettings): st
   ];
 }
 
-function slotLines(slots: Slots): string[] {
+/**
+ * After a start, a server with a name has no address until the name server has answered, because any container may have
+ * its old one. For a reload, `inside.pl` replaces `none` with the address after `now`, so that no request has to wait.
+ */
+function serverLine(slot: string, server: Server, nameServer: NameServer | undefined): string {
+  const { address, port, weight, isDetached } = server;
+  const name = nameOf(server, nameServer);
+  if (name === undefined) return `server ${slot} ${serverKey(server)} weight ${weight}`;
+  return `server ${slot} ${name}:${port} weight ${weight} init-addr none # ${isDetached ? 'last' : 'now'} ${address}`;
+}
+
+function slotLines(slots: Slots, nameServer: NameServer | undefined): string[] {
   const lines: string[] = [];
   for (let index = 0; index < slots.length; index += 1) {
     const server = slots[index];
     if (server) {
-      lines.push(`server ${slotName(index)} ${serverKey(server)} weight ${server.weight}`);
+      lines.push(serverLine(slotName(index), server, nameServer));
       continue;
     }
     const first = index;

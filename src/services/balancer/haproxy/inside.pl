@@ -3,12 +3,11 @@
 # - `look`: prints the files and HAProxy's state.
 # - `checks`: the same, after a server has passed its health check or all have failed. If all have failed, also prints
 #   HAProxy's statistics, which say why.
-# - `runtime`: sends commands to the worker, then saves the new configuration for the next start.
+# - `runtime`: sends commands to the worker, then saves the new configuration for the next start. The command
+#   `await SLOT` is not sent. It waits until the lookup of that slot's name has succeeded.
 # - `reload`: checks the new configuration, with a new certificate if there is one, installs it, reloads HAProxy, and
 #   verifies that a new generation has a working worker and no failed one. Otherwise restores the old configuration and
 #   reloads again.
-# - `start`: runs before HAProxy does. Containers may have got other addresses since, also each other's, so each server
-#   gets the current address of its container. One whose container has none yet is left out until it has.
 # - `hosts`: looks up host names and prints one line for each: the name, a tab, and the address, which is empty if the
 #   host does not exist. A lookup without an answer prints no line.
 # `runtime` and `reload` take a lock, and change nothing if the files are no longer as the caller last saw them.
@@ -30,8 +29,8 @@ my $CHECK_SECONDS = 4;
 my $RESTART_SECONDS = 2;
 # Number of parallel lookups.
 my $LOOKUPS = 32;
-# How long to look for containers that do not run yet. After a reboot the last ones may start minutes later.
-my $START_SECONDS = 300;
+# HAProxy has looked up all names within this time.
+my $RESOLVE_SECONDS = 2;
 # As in `names.ts`. These names are stored in containers, and do not change.
 my ($FOLDER, $BACKENDS) = ('/zkd', 'servers|guarded-servers');
 my ($file, $memory) = ("$FOLDER/haproxy.cfg", "$FOLDER/gone.json");
@@ -42,7 +41,7 @@ umask 077;
 $SIG{PIPE} = 'IGNORE';
 my $mode = shift;
 my %in;
-if ($mode ne 'look' && $mode ne 'checks' && $mode ne 'start') {
+if ($mode ne 'look' && $mode ne 'checks') {
   while (my $head = <STDIN>) {
     my ($name, $length) = $head =~ /^== (\S+) (\d+)$/ or die "no section: $head";
     read(STDIN, $in{$name}, $length) == $length or die "section $name is cut off\n";
@@ -82,6 +81,7 @@ sub section { my ($name, $text) = @_; print "== $name ", length $text, "\n$text"
 sub show {
   section('configuration', slurp($file));
   section('memory', slurp($memory));
+  section('resolv.conf', slurp('/etc/resolv.conf'));
   section('proc', ask('show proc'));
   section('state', ask('@1 show servers state'));
 }
@@ -107,7 +107,7 @@ sub failures {
 }
 sub master { return ask('show proc') =~ /^(\d+)\s+master\s+(\d+) \[failed: (\d+)\]/m ? ($1, $2, $3) : (); }
 sub worker { return ask('show proc') =~ /^# workers\n(\d+)\s+worker\s+0\s/m ? $1 : 0; }
-sub reload {
+sub startWorker {
   my ($pid, $generation) = master() or return 'the master does not answer';
   my $old = worker();
   kill('USR2', $pid) or return "the master cannot be signalled: $!";
@@ -124,10 +124,28 @@ sub reload {
   }
   return "no new worker within $PROOF_SECONDS s";
 }
+# The new worker gets the current addresses of its servers. They do not stay in the file, because a restart ends them.
+sub reload {
+  my $text = slurp($file);
+  spit($file, $text =~ s/^(  server s\d+ .* init-addr )none # now (\S+)$/$1$2/mgr);
+  my $words = startWorker();
+  spit($file, $text);
+  return $words;
+}
+# All slots share the time limit. The seventh column is the administrative state, in which 0x20 is a failed lookup.
+my $pollsLeft = $RESOLVE_SECONDS * 20;
+sub awaitLookup {
+  my $slot = shift;
+  while (ask('@1 show servers state') =~ /^\d+ (?:$BACKENDS) \d+ $slot \S+ \d+ (\d+) /m && $1 & 0x20) {
+    last if $pollsLeft-- <= 0;
+    select(undef, undef, undef, 0.05);
+  }
+  return '';
+}
 sub check { my $words = qx(haproxy -c -f $_[0] 2>&1); return $? == 0 ? '' : $words || 'haproxy -c fails'; }
-# Writes a line for each name to $out.
+# Prints a line for each name.
 sub lookUp {
-  my ($out, @names) = @_;
+  my @names = @_;
   pipe(my $queue, my $end) or die "pipe: $!\n";
   syswrite($end, pack('N*', 0 .. $#names));
   close($end);
@@ -140,52 +158,17 @@ sub lookUp {
       my $packed = gethostbyname($name);
       # 2 is TRY_AGAIN: no name server has answered.
       next if !defined $packed && $? == 2;
-      syswrite($out, "$name\t" . (defined $packed ? inet_ntoa($packed) : '') . "\n");
+      syswrite(STDOUT, "$name\t" . (defined $packed ? inet_ntoa($packed) : '') . "\n");
     }
     exit;
   };
   $begin->() for 1 .. (@names < $LOOKUPS ? @names : $LOOKUPS);
   while (wait > 0) { $begin->() if $?; }
 }
-# Returns the number of servers whose containers have no address yet. While HAProxy runs, only those are looked for.
-sub locate {
-  my $isRunning = shift;
-  my $text = slurp($file);
-  my %ids = $text =~ /^# container (s\d+) (\w+)$/mg;
-  if ($isRunning) { $text =~ /^  server $_ .* disabled$/m or delete $ids{$_} for keys %ids; }
-  my ($self) = slurp('/proc/self/mountinfo') =~ m{containers/([0-9a-f]{12})};
-  return 0 if !$self || !%ids;
-  open(my $out, '+>', undef) or die "temporary file: $!\n";
-  lookUp($out, $self, values %ids);
-  sysseek($out, 0, 0);
-  my %found = slurp("/proc/$$/fd/" . fileno($out)) =~ /^(\w+)\t(\S+)$/mg;
-  # On some networks containers have no names.
-  return 0 if !$found{$self};
-  open(my $lock, '>', "$FOLDER/lock") or die "lock: $!\n";
-  flock($lock, LOCK_EX) or die "lock: $!\n";
-  my ($before, $missing) = (slurp($file), 0);
-  $text = $before;
-  my $mark = $isRunning ? ' disabled' : '(?: disabled)?';
-  for my $slot (grep { $before =~ /^# container $_ $ids{$_}$/m } keys %ids) {
-    my $address = $found{$ids{$slot}};
-    my $state = $address ? '' : ' disabled';
-    $text =~ s/^(  server $slot )([^:]+)(:\d+ weight \d+)$mark$/$1 . ($address || $2) . $3 . $state/me or next;
-    $missing += 1 if !$address;
-  }
-  return $missing if $text eq $before;
-  spit($file, $text);
-  if ($isRunning && reload() ne '') { spit($file, $before); return 1; }
-  return $missing;
-}
-if ($mode eq 'start') {
-  exit if !locate(0) || fork;
-  for (1 .. $START_SECONDS) { sleep 1; alarm $ALARM_SECONDS; last if !locate(1); }
-  exit;
-}
 if ($mode eq 'checks') { section('failures', failures()); }
 if ($mode eq 'look' || $mode eq 'checks') { show(); exit; }
 if ($mode eq 'hosts') {
-  lookUp(\*STDOUT, split /\n/, $in{names});
+  lookUp(split /\n/, $in{names});
   exit;
 }
 open(my $lock, '>', "$FOLDER/lock") or die "lock: $!\n";
@@ -199,7 +182,7 @@ END {
 }
 if ($in{'seen-configuration'} ne slurp($file) || $in{'seen-memory'} ne slurp($memory)) { section('stale', ''); exit; }
 if ($mode eq 'runtime') {
-  my $answers = join '', map { ask('@1 ' . $_) } split /\n/, $in{commands};
+  my $answers = join '', map { /^await (s\d+)$/ ? awaitLookup($1) : ask('@1 ' . $_) } split /\n/, $in{commands};
   section('answers', $answers);
 }
 my $isNew = $in{configuration} ne slurp($file);

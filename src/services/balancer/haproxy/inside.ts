@@ -8,6 +8,7 @@ import type { Engine, ExecResult } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import type { Certificate } from '../model/certificate.js';
 import { parseChecks, type HealthCheck } from './checks.js';
+import { parseServers } from './configuration.js';
 import SCRIPT from './inside.pl';
 import { parseMaster, parseSlots, type MasterState, type RunningSlot } from './running.js';
 import { formatSections, parseSections } from './sections.js';
@@ -15,6 +16,8 @@ import { formatSections, parseSections } from './sections.js';
 export interface RunningState {
   readonly configuration: string;
   readonly memory: string;
+  /** The container's /etc/resolv.conf. */
+  readonly resolvConf: string;
   /** The state of the processes and slots; undefined if HAProxy does not respond. */
   readonly running: { readonly master: MasterState; readonly slots: readonly RunningSlot[] } | undefined;
   /** The result of each server's health check, if all have failed. Only `readStateAfterChecks` fills this in. */
@@ -95,9 +98,11 @@ export async function lookUpHosts(
 
 function parseState(sections: ReadonlyMap<string, string>): RunningState {
   const master = parseMaster(sections.get('proc') ?? '');
-  const slots = parseSlots(sections.get('state') ?? '');
+  const configuration = sections.get('configuration') ?? '';
+  const slots = parseSlots(sections.get('state') ?? '', parseServers(configuration));
   return {
-    configuration: sections.get('configuration') ?? '',
+    configuration,
+    resolvConf: sections.get('resolv.conf') ?? '',
     memory: sections.get('memory') ?? '',
     // After a failed reload, HAProxy 3 does not list the worker that still serves requests as the current worker.
     running: master && slots ? { master, slots } : undefined,

@@ -2,14 +2,19 @@
  * Parses HAProxy's state as its master socket reports it. The formats are those of the management guide for 2.6. Pure.
  */
 import { BACKEND, GUARDED_BACKEND } from '../model/names.js';
-import { serverKey, type Server } from '../servers/servers.js';
-import { slotName } from './configuration.js';
+import type { Server } from '../servers/servers.js';
+import { slotName, type Slots } from './configuration.js';
+import { nameOf, type NameServer } from './name-server.js';
 
 /** A server slot of HAProxy. */
 export interface RunningSlot extends Server {
   readonly name: string;
-  /** Whether the slot is out of maintenance, so that it gets requests while its health check succeeds. */
+  /** Whether zkd has put a server into the slot, so that it gets requests while its health check succeeds. */
   readonly isUsed: boolean;
+  /** Whether HAProxy looks up the slot's address. Only a reload ends that. */
+  readonly isNamed: boolean;
+  /** Whether the name server does not know the slot's name. The slot gets no requests, and shows its last address. */
+  readonly isUnresolved: boolean;
   /**
    * Whether the server passes its health check. While a slot is being filled, HAProxy briefly reports it as running
    * without a check. That does not count, and is recognised by its weight of 0.
@@ -49,42 +54,64 @@ export function parseMaster(text: string): MasterState | undefined {
 }
 
 /**
- * The bits of `srv_admin_state` that mean maintenance: forced by a command, inherited from another server, or caused by
- * a failed DNS lookup. Servers that are disabled in the configuration have the first bit too.
+ * The bits of `srv_admin_state` that mean maintenance: forced by a command, or inherited from another server. Servers
+ * that are disabled in the configuration have the first bit too.
  */
-const MAINTENANCE_BITS = 0x01 | 0x02 | 0x20;
+const MAINTENANCE_BITS = 0x01 | 0x02;
+/** The bit of the maintenance that a failed lookup causes. HAProxy sets and clears it independently of the others. */
+const UNRESOLVED_BIT = 0x20;
 const RUNNING_STATE = '2';
-const COLUMN = { backend: 1, name: 3, address: 4, state: 5, admin: 6, weight: 7, port: 18 } as const;
+const COLUMN = { backend: 1, name: 3, address: 4, state: 5, admin: 6, weight: 7, fqdn: 17, port: 18 } as const;
 
 const isManagedServer = (backend: string, server: string): boolean =>
   [BACKEND, GUARDED_BACKEND].includes(backend) && /^s\d+$/.test(server);
 
 /**
  * Parses the output of `show servers state` into slots, sorted by number. Leaves out servers that the user has added.
- * Returns undefined if the output does not contain zkd's backend.
+ * Returns undefined if the output does not contain zkd's backend. `configured` has the servers in the configuration.
  */
-export function parseSlots(text: string): RunningSlot[] | undefined {
+export function parseSlots(
+  text: string,
+  configured: ReadonlyMap<string, Server> = new Map(),
+): RunningSlot[] | undefined {
   const rows = text.split('\n').map((line) => line.split(' '));
   const slots = rows
     .filter((row) => isManagedServer(row[COLUMN.backend] ?? '', row[COLUMN.name] ?? '') && row.length > COLUMN.port)
-    .map((row): RunningSlot => ({
-      name: row[COLUMN.name] ?? '',
-      address: row[COLUMN.address] ?? '',
-      port: Number(row[COLUMN.port]),
-      weight: Number(row[COLUMN.weight]),
-      isUsed: (Number(row[COLUMN.admin]) & MAINTENANCE_BITS) === 0,
-      isUp: row[COLUMN.state] === RUNNING_STATE && Number(row[COLUMN.weight]) > 0,
-    }));
+    .map((row) => parseSlot(row, configured));
   slots.sort((a, b) => Number(a.name.slice(1)) - Number(b.name.slice(1)));
   const isComplete = slots.length > 0 && slots.every(({ name }, index) => name === slotName(index));
   return isComplete ? slots : undefined;
 }
 
+function parseSlot(row: readonly string[], configured: ReadonlyMap<string, Server>): RunningSlot {
+  const cell = (column: keyof typeof COLUMN): string => row[COLUMN[column]] ?? '';
+  const stored = configured.get(cell('name'));
+  const isNamed = cell('fqdn') !== '-';
+  return {
+    name: cell('name'),
+    address: cell('address') === '-' ? (stored?.address ?? '') : cell('address'),
+    port: Number(cell('port')),
+    weight: Number(cell('weight')),
+    container: isNamed ? cell('fqdn').split('.')[0] : stored?.container,
+    isUsed: (Number(cell('admin')) & MAINTENANCE_BITS) === 0,
+    isNamed,
+    isUnresolved: (Number(cell('admin')) & UNRESOLVED_BIT) !== 0,
+    isUp: cell('state') === RUNNING_STATE && Number(cell('weight')) > 0,
+  };
+}
+
 export const slotsInUse = (slots: readonly RunningSlot[]): RunningSlot[] => slots.filter(({ isUsed }) => isUsed);
 
+/** Returns whether the slot has this server. A server that HAProxy looks up is the same one at any address. */
+export function hasServer(slot: RunningSlot, server: Server, nameServer?: NameServer): boolean {
+  if (!slot.isUsed || slot.port !== server.port) return false;
+  const slotHost = nameOf(slot, nameServer);
+  return slotHost === undefined ? slot.address === server.address : slotHost === nameOf(server, nameServer);
+}
+
 /** Returns whether HAProxy's slots contain exactly the desired servers. */
-export function slotsMatch(slots: readonly RunningSlot[], desired: readonly (Server | null)[]): boolean {
-  const describe = (server: Server | null): string => (server ? `${serverKey(server)} ${server.weight}` : '-');
-  const actual = slots.map((slot) => describe(slot.isUsed ? slot : null));
-  return actual.length === desired.length && actual.every((text, index) => text === describe(desired[index] ?? null));
+export function slotsMatch(slots: readonly RunningSlot[], desired: Slots, nameServer?: NameServer): boolean {
+  const matches = (slot: RunningSlot, server: Server | null | undefined): boolean =>
+    server ? hasServer(slot, server, nameServer) && slot.weight === server.weight : !slot.isUsed;
+  return slots.length === desired.length && slots.every((slot, index) => matches(slot, desired[index]));
 }

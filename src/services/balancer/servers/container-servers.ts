@@ -10,10 +10,16 @@ export interface ServingContainer {
 
 /**
  * Returns whether the server belongs to the container. It does if the balancer has stored the container's id for the
- * server, or if the server's address and port are one of the container's endpoints.
+ * server, or if the server's address and port are one of the container's endpoints. The address of a
+ * server whose container has stopped says nothing, because another container may have got it.
  */
-export function isServerOf({ id, endpoints }: ServingContainer, server: Omit<Server, 'weight'>, hosts: Hosts): boolean {
+export function isServerOf(
+  { id, endpoints }: ServingContainer,
+  server: Omit<Server, 'weight'> & { readonly isUnresolved?: boolean },
+  hosts: Hosts,
+): boolean {
   if (server.container !== undefined && id.startsWith(server.container)) return true;
+  if (server.isDetached || server.isUnresolved) return false;
   return endpoints.some(
     ({ address, port }) => (hosts.get(address) ?? address) === server.address && port === server.port,
   );

@@ -1,7 +1,9 @@
 /**
  * Matches servers with the containers that have their addresses. Containers may swap addresses in a restart, and a
- * request must not reach a container of another service.
+ * request must not reach a container of another service. The engine knows the current addresses, whereas a record or a
+ * slot may still have an earlier one.
  */
+import { isIP } from 'node:net';
 import type { ContainerSummary, Engine } from '../../../engine/index.js';
 import { addressHolders, type AddressHolders, type AddressedRegistration } from '../../registry/index.js';
 import { serverKey, type Server } from './servers.js';
@@ -9,13 +11,61 @@ import { serverKey, type Server } from './servers.js';
 /** The length of the short container ids, which containers can resolve as host names. */
 const SHORT_ID_LENGTH = 12;
 
+export const shortIdOf = (id: string): string => id.slice(0, SHORT_ID_LENGTH);
+
+/** Identifies a server whatever its address is. */
+export const containerKey = ({ container, port }: Pick<Server, 'container' | 'port'>): string => `${container}:${port}`;
+
 export class ServerContainers {
+  readonly #network: string;
   readonly #holders: AddressHolders;
-  readonly #running: readonly ContainerSummary[];
+  readonly #byShortId: ReadonlyMap<string, ContainerSummary>;
 
   constructor(containers: readonly ContainerSummary[], network: string) {
+    this.#network = network;
     this.#holders = addressHolders(containers, new Set([network]));
-    this.#running = containers.filter(({ state }) => state === 'running');
+    this.#byShortId = new Map(containers.map((container) => [shortIdOf(container.id), container]));
+  }
+
+  /** Returns the short id of the container whose network this container uses. That is usually its own id. */
+  networkOwnerOf(id: string): string {
+    const networkMode = this.#byShortId.get(shortIdOf(id))?.networkMode ?? '';
+    return shortIdOf(/^container:(.+)/.exec(networkMode)?.[1] ?? id);
+  }
+
+  /** Returns the server with the current address of its container. If there is none, the server keeps its last one. */
+  locate(server: Server): Server {
+    if (server.container === undefined) return server;
+    const address = this.#findAddress(server.container);
+    return { ...server, address: address ?? server.address, isDetached: address === undefined };
+  }
+
+  /**
+   * Corrects the records from before a restart: an instance that is one of the `present` servers gets the current
+   * address of its container.
+   */
+  relocate(instances: readonly AddressedRegistration[], present: readonly Server[]): AddressedRegistration[] {
+    const presentKeys = new Set(present.map(containerKey));
+    return instances.map((instance) => {
+      if (instance.container === null) return instance;
+      const container = this.networkOwnerOf(instance.container.id);
+      const isPresent = presentKeys.has(containerKey({ container, port: instance.port }));
+      if (!isPresent || this.#isReachedOtherwise(container, instance)) return instance;
+      return { ...instance, address: this.#findAddress(container) ?? instance.address };
+    });
+  }
+
+  /** Whether a record deliberately has another address: a host name, a published port, or that on another network. */
+  #isReachedOtherwise(shortId: string, { address, port }: AddressedRegistration): boolean {
+    const { networks = [], ports = [] } = this.#byShortId.get(shortId) ?? {};
+    if (isIP(address) !== 4 || networks.some((network) => network.address === address)) return true;
+    return this.#holders.find(address) === undefined && ports.some(({ hostPort }) => hostPort === port);
+  }
+
+  #findAddress(shortId: string): string | undefined {
+    const address = this.#byShortId.get(shortId)?.networks.find(({ name }) => name === this.#network)?.address ?? '';
+    // After the engine was killed, it still reports the old addresses of containers that have exited.
+    return this.#holders.find(address)?.startsWith(shortId) ? address : undefined;
   }
 
   /** Drops the instances whose address now belongs to another container, because their records are out of date. */
@@ -25,29 +75,36 @@ export class ServerContainers {
     );
   }
 
-  /** Returns the keys of the servers whose address now belongs to another container, or no longer to their own. */
-  listOutdatedKeys(servers: readonly Server[]): string[] {
-    const isOutdated = ({ address, container }: Server): boolean =>
-      container !== undefined && (this.#holders.isHeldByOther(address, container) || this.#hasLeft(address, container));
-    return servers.filter(isOutdated).map(serverKey);
+  /** Whether the server's address now belongs to another container, or no longer to its own. */
+  isOutdated({ address, container }: Server): boolean {
+    if (container === undefined) return false;
+    return this.#holders.isHeldByOther(address, container) || this.#hasLeft(address, container);
   }
 
   /** Whether the container runs without this address. After a network is removed, any other can get its addresses. */
   #hasLeft(address: string, shortId: string): boolean {
-    const container = this.#running.find(({ id }) => id.startsWith(shortId));
-    return container !== undefined && container.networks.every((network) => network.address !== address);
+    const container = this.#byShortId.get(shortId);
+    return container?.state === 'running' && container.networks.every((network) => network.address !== address);
   }
 
   /**
    * Adds to each server the id of the container that has its address. If no running container has that address, the
-   * server keeps the id that it has in `before`.
+   * server keeps the id that it has in `before`, unless its record names another container.
    */
-  identify(servers: readonly Server[], before: readonly Server[]): Server[] {
+  identify(
+    servers: readonly Server[],
+    before: readonly Server[],
+    instances: readonly AddressedRegistration[],
+  ): Server[] {
     const known = new Map(before.map((server) => [serverKey(server), server.container]));
-    return servers.map((server) => ({
-      ...server,
-      container: this.#holders.find(server.address)?.slice(0, SHORT_ID_LENGTH) ?? known.get(serverKey(server)),
-    }));
+    for (const instance of instances) {
+      const key = serverKey(instance);
+      if (instance.container && this.networkOwnerOf(instance.container.id) !== known.get(key)) known.delete(key);
+    }
+    return servers.map((server) => {
+      const holder = this.#holders.find(server.address);
+      return this.locate({ ...server, container: holder ? shortIdOf(holder) : known.get(serverKey(server)) });
+    });
   }
 }
 

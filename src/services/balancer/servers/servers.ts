@@ -11,6 +11,8 @@ export interface Server {
   readonly weight: number;
   /** The short id of the container with this address, if it is on the balancer's network. */
   readonly container?: string;
+  /** Whether that container has stopped or left the network, so that `address` is only its last one. */
+  readonly isDetached?: boolean;
 }
 
 export const serverKey = ({ address, port }: Pick<Server, 'address' | 'port'>): string =>

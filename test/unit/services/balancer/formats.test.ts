@@ -145,7 +145,7 @@ describe("HAProxy's output", () => {
     const text = `${HEAD}${ROW('s10', '127.0.0.1', 0, 5, 1, 9)}\n${[2, 3, 4, 5, 6, 7, 8, 9].map((n) => ROW(`s${n}`, '127.0.0.1', 0, 5, 1, 9)).join('\n')}\n${ROW('s1', '10.1.2.3', 2, 4, 7, 81)}\n\n`;
     const slots = parseSlots(text) ?? [];
     expect(slots.map(({ name }) => name)).toEqual(['s1', 's2', 's3', 's4', 's5', 's6', 's7', 's8', 's9', 's10']);
-    expect(slots[0]).toEqual({ name: 's1', address: '10.1.2.3', port: 81, weight: 7, isUsed: true, isUp: true });
+    expect(slots[0]).toMatchObject({ name: 's1', address: '10.1.2.3', port: 81, weight: 7, isUsed: true, isUp: true });
     expect(slots[1]).toMatchObject({ isUsed: false, isUp: false });
     expect(
       slotsMatch(slots, [{ address: '10.1.2.3', port: 81, weight: 7 }, ...Array.from({ length: 9 }, () => null)]),

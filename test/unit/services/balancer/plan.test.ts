@@ -13,6 +13,8 @@ const running = (slots: readonly (Server | null)[]): RunningSlot[] =>
     ...(used ?? { address: '127.0.0.1', port: 9, weight: 1 }),
     name: `s${index + 1}`,
     isUsed: used !== null,
+    isNamed: false,
+    isUnresolved: false,
     isUp: used !== null,
   }));
 const found = (slots: readonly (Server | null)[], settings = SETTINGS) => ({
