@@ -3,15 +3,16 @@ import { readInternalAccess } from '../../cluster/index.js';
 import type { ContainerSummary } from '../../engine/index.js';
 import { isInterruption, messageOf } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
-import { advice } from '../../runtime/text/suggestion.js';
+import { advice, cmd, type Advice } from '../../runtime/text/suggestion.js';
 import { AgentStore, identifyEngine, startDetachedAgent } from '../../services/registry/detached/index.js';
 import {
+  DEFAULT_ROOT,
   findAgent,
   findObstacleToRepeat,
   startAgentCommand,
   type AgentPresence,
 } from '../../services/registry/index.js';
-import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { formatConnectString, type ServerAddress, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { asEnsemble, connectStringOf, type Target } from '../target/target.js';
 import type { AgentHost, AgentRequest } from './agent-host.js';
 import { buildAgentInput, type AgentSubject } from './agent-input.js';
@@ -81,7 +82,12 @@ async function checkAgent(check: Check, host: AgentHost): Promise<AgentPresence>
     return agent;
   }
   const store = new AgentStore(host.context.env, await host.context.loadAgentProcesses());
-  const { agent, isReconnecting } = await findLiveAgent({ ...check, cluster }, { ...host, engine, store });
+  const findServers = async (): Promise<readonly ServerAddress[]> => (await host.targets.connect(check.target)).servers;
+  const { agent, isReconnecting, stranded } = await findLiveAgent(
+    { ...check, cluster },
+    { ...host, engine, store, findServers },
+  );
+  for (const { pid } of stranded) host.output.printWarningOnce(describeStranded(pid, root, cluster));
   if (agent.state !== 'absent' || isReconnecting) return agent;
   const { network, isOnSwarm } = await readInternalAccess(engine, cluster);
   // Stored rules select the containers themselves, on whichever network.
@@ -99,6 +105,12 @@ async function checkAgent(check: Check, host: AgentHost): Promise<AgentPresence>
     host,
   );
   return agent;
+}
+
+function describeStranded(pid: number, root: string, cluster: string): Advice {
+  const rootFlag = root === DEFAULT_ROOT ? [] : ['--root', root];
+  const stop = cmd`zkd containers agent --stop ${rootFlag} --cluster ${cluster}`;
+  return advice`Your agent (process ${pid}) was started before the ports of the ensemble changed. Start it again after: ${stop}`;
 }
 
 function canStart({ context, targets }: AgentHost, { processes }: AgentStore): boolean {

@@ -73,7 +73,7 @@ async function readEnsembleServices(query: EnsembleQuery, host: AgentHost): Prom
       registries.push(...Array.from(roots, (root) => ({ ...opened, root })));
     }
     const { signal } = host;
-    const isRunning: ProcessCheck = (agent) => store.processes.isRunning(agent);
+    const isRunning: ProcessCheck = (agent) => store.mayBeRunning(agent);
     return await unlessAborted(readServicesStatus({ engine, registries, isRunning, signal }), signal);
   } catch (error) {
     if (!hasCode(error, 'zookeeper-unavailable', 'timeout', 'denied')) throw error;

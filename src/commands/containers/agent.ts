@@ -107,7 +107,7 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
     },
   ];
   static override flags = {
-    explicit: boolean({ summary: 'Register only containers that name a service.' }),
+    explicit: boolean({ default: false, summary: 'Register only containers that name a service.' }),
     filter: string({
       multiple: true,
       multipleNonGreedy: true,

@@ -18,7 +18,7 @@ export {
 } from './agent/running-agent.js';
 export { describeAgentWait, startAgentCommand } from './agent/agent-advice.js';
 export { findObstacleToRepeat } from './agent/stored-rules.js';
-export { removeAutomaticHolders } from './agent/automatic-lease.js';
+export { removeBackgroundHolders } from './agent/automatic-lease.js';
 export {
   explainUnregistered,
   NO_EXPLANATION,

@@ -8,6 +8,7 @@ import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { AgentStore, loadAgentProcesses, type DetachedAgent } from '../../../src/services/registry/detached/index.js';
 import { removeContainers } from '../../support/app-containers.js';
+import { freePort } from '../../support/free-port.js';
 import { httpServerImage } from '../../support/http-server.js';
 import { ZKD } from '../../support/machines/machine.js';
 import { docker, IMAGE, SMALL_LOGS, up, useEnsembles } from '../../support/scenario.js';
@@ -88,7 +89,7 @@ describe('the automatic agent of an ensemble', () => {
     expect((await succeed('containers agent --stop', colleague)).stderr).toContain(`process ${pid}`);
     await succeed('containers agent --stop');
     expect(await listAgents()).toEqual([]);
-    const advice = new RegExp(`no agent is running[^]*--detach --filter network=zkd-${name}`, 'i');
+    const advice = new RegExp(`no agent is running[^]*zkd cluster start ${name}`, 'i');
     for (const list of ['containers ls', 'lb ls']) expect((await succeed(list)).stderr).toMatch(advice);
     expect((await succeed('cluster up --no-agent')).stderr).toMatch(advice);
     expect(await listAgents()).toEqual([]);
@@ -104,15 +105,36 @@ describe('the automatic agent of an ensemble', () => {
     for (const service of ['api', 'web']) await succeed(`${runLine(service)} --wait`);
   });
 
-  it("leaves its records to the user's agent, and does not return after that one", async () => {
+  it('is replaced by the command that changes the ports of the ensemble', async () => {
+    const port = await freePort();
+    expect((await succeed(`cluster up --client-port ${port} --yes`)).stderr).toMatch(STARTED);
+    await succeed('containers rollout web --env ROUND=2');
+  });
+
+  it("leaves its records to the user's agent, and returns with the filter of that one", async () => {
     const own = followZkd(['containers', 'agent', '--explicit', '--filter', `name=${name}-(api|web)`], { env });
     await expect.poll(listAgents, POLL).toEqual([]);
     expect(await listServices()).toEqual(['api', 'web']);
     await own.waitForOutput(`${name}-web`);
     own.child.kill();
     await own.child;
-    expect((await succeed(runLine('web'))).stderr).toMatch(/No agent is running.*--filter .?name=/);
-    expect(await listAgents()).toEqual([]);
+    expect((await succeed(runLine('unselected'))).stderr).toMatch(STARTED);
+    expect(await listServices()).toEqual(['api', 'web']);
+  });
+
+  it("returns at once after the user's detached agent was killed", async () => {
+    await succeed(`containers agent --explicit --detach --filter name=${name}-api`);
+    process.kill((await findAgent()).pid, 'SIGKILL');
+    await expect.poll(listAgents, POLL).toEqual([]);
+    expect((await succeed('cluster start')).stderr).toMatch(STARTED);
+    await expect.poll(listServices, POLL).toEqual(['api']);
+  });
+
+  it('keeps the records of --once after its own exit', async () => {
+    await succeed(`containers agent --explicit --once --filter name=${name}-web`);
+    expect((await succeed('cluster start')).stderr).toMatch(STARTED);
+    await succeed('containers agent --stop');
+    expect(await listServices()).toEqual(['web']);
   });
 });
 

@@ -10,13 +10,22 @@ import { unlessAborted } from '../../../runtime/process/interruption.js';
 import type { ProcessIdentity } from '../../../runtime/process/process-info.js';
 import { holdNode } from '../../../znodes/index.js';
 import { type Watch, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { findStateProblem } from '../records/container-state.js';
+import type { Instance } from '../records/read-registry.js';
 import { watchMarks, type Marks } from '../records/marks.js';
 import type { RegistryIdentity } from '../ownership/identity.js';
 import { AgentLog, type AgentLogEntry } from './agent-log.js';
 import { ContainerObserver, STOP_GRACE_MS } from './container-observer.js';
 import { followEngine } from './follow-engine.js';
 import { readAgentRecords, RecordReconciler, type RecordChange } from './record-reconciler.js';
-import { acquireAutomaticLease, isAutomaticHolder, readRulesToRepeat, rejectOnSuccessor } from './automatic-lease.js';
+import {
+  acquireAutomaticLease,
+  isAutomaticHolder,
+  LEASE_VERSION,
+  readRulesToRepeat,
+  rejectOnSuccessor,
+  type DetachedProcess,
+} from './automatic-lease.js';
 import { agentLeasePath, acquireLease, type LeaderLease } from './leader-lease.js';
 import { describeOtherFilter, findAgent, leaseDetailsOf } from './running-agent.js';
 import { createStoredRules, writeStoredRules, type StoredRules } from './stored-rules.js';
@@ -51,6 +60,8 @@ export interface AgentContext {
    * stored ones if there are any, and gives way to any other agent.
    */
   readonly automatic?: Pick<ProcessIdentity, 'startedAt'>;
+  /** Present if the user has detached this agent. Other commands then see from its lease whether it was killed. */
+  readonly detached?: DetachedProcess;
   /** Called if the agent exits with an open session, which keeps its records. */
   readonly onKeep?: () => void;
 }
@@ -88,6 +99,8 @@ class Agent {
   #fail: (error: unknown) => void = () => undefined;
   /** Containers with a record that could not be written, for example because another instance has its path. */
   readonly #conflicting = new Set<string>();
+  /** The records that the user's `--once` has written, which must outlive an automatic agent. */
+  readonly #persistentPaths = new Set<string>();
   readonly #reconciling = new Set<string>();
   readonly #pending = new Set<string>();
   readonly #backoff = new RetryBackoff();
@@ -202,6 +215,7 @@ class Agent {
     const reconciler = new RecordReconciler(session, {
       mode: 'ephemeral',
       engineId,
+      persistentPaths: automatic && this.#persistentPaths,
       onChange: (change) => this.#onRecordChange(change),
     });
     this.#session = session;
@@ -220,7 +234,7 @@ class Agent {
   }
 
   async #acquireLease(session: ZooKeeperSession, leasePath: string): Promise<LeaderLease> {
-    const { signal, automatic } = this.#context;
+    const { signal, automatic, detached } = this.#context;
     if (automatic)
       this.#repeated = await unlessAborted(readRulesToRepeat(session, leasePath, this.#rules.cluster), signal);
     const details = leaseDetailsOf(this.#rules);
@@ -228,7 +242,8 @@ class Agent {
       return acquireAutomaticLease(session, leasePath, signal, { ...details, ...automatic }, this.#repeated);
     const onWait = (leader: string): Promise<void> => unlessAborted(this.#standBy(session, leader), signal);
     await unlessAborted(createStoredRules(session, leasePath, this.#rules), signal);
-    return acquireLease(session, leasePath, signal, onWait, { details, isLeaving: isAutomaticHolder });
+    const own = { ...details, ...(detached && { ...detached, version: LEASE_VERSION }) };
+    return acquireLease(session, leasePath, signal, onWait, { details: own, isLeaving: isAutomaticHolder });
   }
 
   /** Reports the wait for another agent. If somebody awaits this agent's start, another filter is a conflict. */
@@ -320,13 +335,18 @@ class Agent {
       await Promise.all([...lost, ...gone, ...this.#conflicting].map((id) => this.#reconcile(id)));
       if (this.#areLeftoversCleared) return;
       const records = await readAgentRecords(session, this.#rules.root, this.#identity.id);
-      // Persistent records come from the user's `--once`.
-      const removable = this.#context.automatic ? records.filter(({ stat }) => stat.ephemeralOwner !== null) : records;
-      await reconciler.clearLeftovers(removable);
+      await reconciler.clearLeftovers(records.filter((record) => this.#mayClear(record)));
       this.#areLeftoversCleared = true;
     } catch (error) {
       this.#scheduleRetry(error);
     }
+  }
+
+  /** An automatic agent removes a record of the user's `--once` only if its container is out of service. */
+  #mayClear({ stat, record }: Instance): boolean {
+    if (!this.#context.automatic || stat.ephemeralOwner !== null) return true;
+    const container = this.#observer.find(record.containerId ?? '');
+    return !container || findStateProblem(container) !== undefined;
   }
 
   /** Ends the session if the engine was replaced, because the lease and the records name the engine. */

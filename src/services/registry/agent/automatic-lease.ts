@@ -5,15 +5,21 @@
 import { hostname } from 'node:os';
 import { ZkdError } from '../../../errors.js';
 import type { ProcessIdentity } from '../../../runtime/process/process-info.js';
+import type { ProcessSpace } from '../../../runtime/process/process-space.js';
 import { joinPath, listChildNames, unlessMissing, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { acquireLease, readHolder, waitForSuccessor, type LeaderLease, type LeaseDetails } from './leader-lease.js';
 import { findObstacleToRepeat, isSameRules, readStoredRules, type StoredRules } from './stored-rules.js';
 
 /**
- * Version 2 of a lease has added `isAutomatic` and `startedAt`, and version 3 `repeatsRules`. Other leases have version
- * 1, which has no number.
+ * Version 2 of a lease has added `isAutomatic` and `startedAt`, and version 3 `repeatsRules` and `namespace`. The lease
+ * of an agent in the foreground has version 1, which has no number.
  */
-const LEASE_VERSION = 3;
+export const LEASE_VERSION = 3;
+
+/** What identifies the process of the user's detached agent, besides the host and the process id in each lease. */
+export type DetachedProcess = Pick<ProcessIdentity, 'startedAt'> & Pick<ProcessSpace, 'namespace'>;
+
+type BackgroundHolder = ProcessIdentity & { readonly namespace?: unknown };
 
 export const isAutomaticHolder = (details: LeaseDetails): boolean => details['isAutomatic'] === true;
 
@@ -47,7 +53,7 @@ export async function acquireAutomaticLease(
   repeated: StoredRules | undefined,
 ): Promise<LeaderLease> {
   // After a restart of the servers, the previous session of this agent would keep the lease until it expires.
-  await removeAutomaticHolders(session, base, ({ pid, startedAt }) => {
+  await removeBackgroundHolders(session, base, ({ pid, startedAt }) => {
     return pid === process.pid && startedAt === details.startedAt;
   });
   const onWait = (leader: string): never => {
@@ -66,11 +72,11 @@ export async function rejectOnSuccessor(session: ZooKeeperSession, lease: Leader
   throw supersededError('Another agent is taking over');
 }
 
-/** Removes the automatic agents of this machine for which `isGone` is true from the queue. */
-export async function removeAutomaticHolders(
+/** Removes the automatic and detached agents of this machine for which `isGone` is true from the queue. */
+export async function removeBackgroundHolders(
   session: ZooKeeperSession,
   base: string,
-  isGone: (agent: ProcessIdentity) => boolean,
+  isGone: (agent: BackgroundHolder) => boolean,
 ): Promise<void> {
   for (const name of await listChildNames(session, base)) {
     const path = joinPath(base, name);
@@ -80,9 +86,9 @@ export async function removeAutomaticHolders(
   }
 }
 
-/** Returns the process of a holder, if that is an automatic agent of this machine. */
-export function localProcessOf(details: LeaseDetails): ProcessIdentity | undefined {
-  const { host, pid, startedAt } = details;
-  if (!isAutomaticHolder(details) || host !== hostname()) return undefined;
-  return typeof pid === 'number' && typeof startedAt === 'string' ? { pid, startedAt } : undefined;
+/** Returns the process of a holder, if that is an automatic or detached agent of this machine. */
+export function localProcessOf(details: LeaseDetails): BackgroundHolder | undefined {
+  const { host, pid, startedAt, namespace } = details;
+  if (host !== hostname()) return undefined;
+  return typeof pid === 'number' && typeof startedAt === 'string' ? { pid, startedAt, namespace } : undefined;
 }

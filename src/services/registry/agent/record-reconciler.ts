@@ -31,6 +31,11 @@ export interface ReconcilerOptions {
   readonly engineId: string;
   /** Records that the caller has just read. They are not read again, so this suits only a single pass. */
   readonly existing?: readonly Instance[];
+  /**
+   * If this is set, the persistent records of this engine's agents stay persistent, even after their container was out
+   * of service for a while. The reconciler collects their paths here, so that the set can outlive its session.
+   */
+  readonly persistentPaths?: Set<string>;
   readonly onChange: (change: RecordChange) => void;
 }
 
@@ -79,7 +84,7 @@ export class RecordReconciler {
     const lost = await Promise.all(
       [...this.#held].map(async ([path, held]) => {
         const stat = await this.#session.exists(path);
-        if (stat && (this.#options.mode === 'persistent' || stat.ephemeralOwner === this.#session.id)) return undefined;
+        if (stat && (this.#modeOf(path) === 'persistent' || stat.ephemeralOwner === this.#session.id)) return undefined;
         // The record was reconciled meanwhile.
         if (this.#held.get(path) !== held) return undefined;
         this.#held.delete(path);
@@ -100,6 +105,7 @@ export class RecordReconciler {
   async #clear({ path, stat, service, id, record }: Instance): Promise<void> {
     // A record of this session may have been written a moment ago.
     if (this.#held.has(path) || stat.ephemeralOwner === this.#session.id) return;
+    if (stat.ephemeralOwner === null) this.#options.persistentPaths?.add(path);
     // Another client may have removed or rewritten the record.
     await unlessMissing(this.#writer.delete(path, { version: stat.version }), 'bad-version');
     const { address, port } = record;
@@ -174,13 +180,14 @@ export class RecordReconciler {
     const isFromLocalAgent = found.isAgentManaged && found.engineId === this.#options.engineId;
     const canTakeOver = found.containerId === containerId || isFromLocalAgent;
     if (!canTakeOver || this.#held.has(path)) throw pathTakenError(path);
+    if (isFromLocalAgent && before.stat.ephemeralOwner === null) this.#options.persistentPaths?.add(path);
     const registeredAtMs = Date.parse(found.registeredAt ?? '') || record.registeredAtMs;
     // Fields from a newer zkd describe the container in the old record, so they are kept only for the same container.
     const unknown = found.containerId === containerId ? unknownFields(before.data) : undefined;
     const next = { ...record, registeredAtMs, unknown };
     const data = Buffer.from(formatRecord(next));
     const isSame = data.equals(before.data);
-    if (!this.#hasExpectedOwner(before)) {
+    if (!this.#hasExpectedOwner(path, before)) {
       // Both requests are sent together, so that the record is missing only for a moment.
       const deleted = unlessMissing(this.#writer.delete(path, { version: before.stat.version }));
       await Promise.all([deleted, this.#create(path, data)]);
@@ -197,12 +204,16 @@ export class RecordReconciler {
     return unlessMissing(this.#session.get(path));
   }
 
-  #hasExpectedOwner({ stat }: NodeData): boolean {
-    return stat.ephemeralOwner === (this.#options.mode === 'ephemeral' ? this.#session.id : null);
+  #hasExpectedOwner(path: string, { stat }: NodeData): boolean {
+    return stat.ephemeralOwner === (this.#modeOf(path) === 'ephemeral' ? this.#session.id : null);
   }
 
   #create(path: string, data: Buffer): Promise<unknown> {
-    return this.#writer.create(path, data, this.#options.mode);
+    return this.#writer.create(path, data, this.#modeOf(path));
+  }
+
+  #modeOf(path: string): RecordMode {
+    return this.#options.persistentPaths?.has(path) ? 'persistent' : this.#options.mode;
   }
 
   async #remove(path: string): Promise<void> {

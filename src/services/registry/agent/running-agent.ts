@@ -33,6 +33,8 @@ export type AgentPresence = {
       readonly rules: PublishedRules;
       /** Whether it is an automatic agent, which leaves as soon as another one queues. */
       readonly givesWay: boolean;
+      /** Whether it is an automatic or detached agent, whose lease identifies its process. */
+      readonly isInBackground: boolean;
       readonly stored?: undefined;
     }
 );
@@ -64,7 +66,7 @@ export type ProcessCheck = (identity: ProcessIdentity) => boolean;
 
 /**
  * Finds the agent that registers the containers of an engine below this root. A killed agent keeps its lease until its
- * session expires. With `isRunning`, it counts as absent at once if it was an automatic one of this machine.
+ * session expires. With `isRunning`, it counts as absent at once if it was a background process of this machine.
  */
 export async function findAgent(
   session: ZooKeeperSession,
@@ -89,6 +91,7 @@ export async function findAgent(
     rules: parseRules(details),
     filter: readFilter(details['filter']),
     givesWay: isAutomaticHolder(details),
+    isInBackground: details['startedAt'] !== undefined,
   };
 }
 

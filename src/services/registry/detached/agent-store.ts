@@ -83,6 +83,12 @@ export class AgentStore {
     return agents.filter((agent) => this.#isRunning(agent));
   }
 
+  /** Checks the process that a lease names. One in another PID namespace cannot be checked, and counts as running. */
+  mayBeRunning(holder: ProcessIdentity & { readonly namespace?: unknown }): boolean {
+    const isElsewhere = holder.namespace !== undefined && holder.namespace !== this.processes.space.namespace;
+    return isElsewhere || this.processes.isRunning(holder);
+  }
+
   /** Reads a state file. Returns undefined if it is missing or damaged. */
   async read(stateFile: string): Promise<DetachedAgent | undefined> {
     const text = await readFile(stateFile, 'utf8').catch(ignoreMissing);

@@ -24,11 +24,12 @@ export async function enterBackground(
   const update = createUpdater(store, agent);
   endWithEnsemble(agent, update, link, context).catch(ignoreError('The agent is already stopping'));
   endWithStateFile(agent, store, link, context).catch(ignoreError('The agent is already stopping'));
+  const { startedAt, namespace } = agent;
   const warnings: string[] = [];
   let isStarting = true;
   return {
     ...context,
-    ...(agent.isAutomatic && { automatic: { startedAt: agent.startedAt } }),
+    ...(agent.isAutomatic ? { automatic: { startedAt } } : { detached: { startedAt, namespace } }),
     log(entry: AgentLogEntry): void {
       if (isStarting && entry.level === 'warning') warnings.push(entry.message);
       context.log(entry);

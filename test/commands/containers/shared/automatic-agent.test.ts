@@ -1,8 +1,9 @@
 /** Tests when the commands start an agent by themselves, and what they pass to it. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { agentLeasePath } from '../../../../src/services/registry/index.js';
 import { FakeAgentProcesses } from '../../../fakes/fake-agent-processes.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { createReplicaWorld, type ReplicaWorld } from '../../../support/worlds/replica-world.js';
@@ -136,6 +137,17 @@ describe('an automatic agent', () => {
     expect(JSON.stringify(agents.started)).not.toMatch(/s3cret|unused/);
   });
 
+  it('is replaced once the client port has changed, and not before', async () => {
+    await run(RUN);
+    const leasePath = agentLeasePath((await world.engine.identify()).id, '/docker');
+    const lease = JSON.stringify({ host: hostname(), pid: 101, startedAt: '1', isAutomatic: true });
+    world.znodes.put(`${leasePath}/turn-0000000000`, { data: lease });
+    await run('cluster:up zk');
+    expect([...agents.running]).toEqual([101]);
+    await run('cluster:up zk --client-port 2281 --yes');
+    expect([...agents.running]).toEqual([102]);
+  });
+
   it('does not fail the command if it cannot start', async () => {
     agents.onStart = async () => undefined;
     const { exitCode, stderr } = await run(RUN);
@@ -155,6 +167,13 @@ describe('an automatic agent', () => {
     expect(await run(line)).toMatchObject({ exitCode: 0 });
     expect([...agents.running]).toEqual(running);
   });
+});
+
+it("a change of the client port warns about the user's detached agent, and leaves it running", async () => {
+  await run('containers:agent --detach');
+  const { stderr } = await run('cluster:up zk --client-port 2281 --yes');
+  expect(stderr).toMatch(/process 101.*zkd containers agent --stop --cluster zk$/m);
+  expect([...agents.running]).toEqual([101]);
 });
 
 it("containers agent --stop names another user's agent", async () => {

@@ -480,6 +480,60 @@ describe('an automatic agent', () => {
     expect(registered()).toEqual([]);
   });
 
+  it('selects the containers of the last agent, and leaves its rules as they are', async () => {
+    await run('labelled', { network: 'back' });
+    await run('plain', { labels: {}, ports: [{ containerPort: 80, hostPort: 8080, hostAddress: '0.0.0.0' }] });
+    await run('other');
+    const own = start({ filter: ['name=labelled|plain'] });
+    await expectRecords('web/labelled IP:80', 'web/plain IP:80');
+    await own.stop();
+    const rules = await readRules();
+    const automatic = start({ filter: FILTER, isExplicit: true }, { startedAt: '1' });
+    await expectRecords('web/labelled IP:80', 'web/plain IP:80');
+    expect(await readRules()).toBe(rules);
+    start({ filter: ['name=other'] });
+    await automatic.end;
+    await expectRecords('web/other IP:80');
+  });
+
+  it('keeps the records of a single pass persistent, also across a restart of their container', async () => {
+    const restarted = await run('restarted');
+    await run('steady');
+    await registerOnce();
+    await run('later');
+    const automatic = startAutomatic();
+    await expectRecords('web/later IP:80', 'web/restarted IP:80', 'web/steady IP:80');
+    await engine.stopContainer(restarted);
+    await expectRecords('web/later IP:80', 'web/steady IP:80');
+    await engine.startContainer(restarted);
+    await expectRecords('web/later IP:80', 'web/restarted IP:80', 'web/steady IP:80');
+    await automatic.stop();
+    expect(registered()).toEqual(['web/restarted IP:80', 'web/steady IP:80']);
+  });
+
+  it('removes the record of a single pass only if its container is out of service', async () => {
+    const stopped = await run('stopped');
+    await run('unselected', { network: 'back' });
+    await registerOnce();
+    await engine.stopContainer(stopped);
+    await (await openFakeSession(server)).set(agentLeasePath((await engine.identify()).id, '/docker'), Buffer.alloc(0));
+    startAutomatic();
+    await expectRecords('web/unselected IP:80');
+  });
+
+  it("does not take the place of the user's agent while that restarts behind its old session", async () => {
+    await run('one');
+    const lease = `${agentLeasePath((await engine.identify()).id, '/docker')}/turn-`;
+    await registerOnce();
+    const killed = await openFakeSession(server);
+    await killed.create(lease, Buffer.from('{"host":"a","pid":1}'), { mode: 'ephemeral-sequential' });
+    const own = start();
+    await expect.poll(() => own.messages('standing-by'), WAIT).toHaveLength(1);
+    await startAutomatic().end;
+    await killed.close();
+    await expect.poll(() => own.messages('leading'), WAIT).toHaveLength(1);
+  });
+
   it('is the only one left if two start at the same time', async () => {
     const pair = ['1', '2'].map(startAutomatic);
     await Promise.race(pair.map(({ end }) => end));
