@@ -31,6 +31,8 @@ my $RESTART_SECONDS = 2;
 my $LOOKUPS = 32;
 # HAProxy has looked up all names within this time.
 my $RESOLVE_SECONDS = 2;
+# As in `running.ts`.
+my $UNRESOLVED_BIT = 0x20;
 # As in `names.ts`. These names are stored in containers, and do not change.
 my ($FOLDER, $BACKENDS) = ('/zkd', 'servers|guarded-servers');
 my ($file, $memory) = ("$FOLDER/haproxy.cfg", "$FOLDER/gone.json");
@@ -132,14 +134,17 @@ sub reload {
   spit($file, $text);
   return $words;
 }
-# All slots share the time limit. The seventh column is the administrative state, in which 0x20 is a failed lookup.
-my $pollsLeft = $RESOLVE_SECONDS * 20;
+# Waits only until the first time-out, because the name server is then unavailable for the other slots too.
+my $hasTimedOut = 0;
 sub awaitLookup {
   my $slot = shift;
-  while (ask('@1 show servers state') =~ /^\d+ (?:$BACKENDS) \d+ $slot \S+ \d+ (\d+) /m && $1 & 0x20) {
-    last if $pollsLeft-- <= 0;
+  return '' if $hasTimedOut;
+  for (1 .. $RESOLVE_SECONDS * 20) {
+    my ($state) = ask('@1 show servers state') =~ /^\d+ (?:$BACKENDS) \d+ $slot \S+ \d+ (\d+) /m;
+    return '' if !(($state // 0) & $UNRESOLVED_BIT);
     select(undef, undef, undef, 0.05);
   }
+  $hasTimedOut = 1;
   return '';
 }
 sub check { my $words = qx(haproxy -c -f $_[0] 2>&1); return $? == 0 ? '' : $words || 'haproxy -c fails'; }

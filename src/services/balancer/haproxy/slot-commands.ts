@@ -47,12 +47,12 @@ export function slotCommands(current: readonly RunningSlot[], slots: Slots, cont
 function fillCommands({ target, slot, server }: SlotChange, { nameServer }: CommandContext): string[] {
   if (!server) return [];
   const name = nameOf(server, nameServer);
-  // A failed lookup is a second kind of maintenance. If it ended after `health down`, the server would skip its checks.
+  // A slot whose lookup has failed accepts no address, and would skip its health checks when a lookup succeeds again.
   const mayBeUnresolved = slot.isNamed && (slot.isUsed || slot.isUnresolved);
   return [
+    ...(mayBeUnresolved ? [`await ${slot.name}`] : []),
     ...(name === undefined ? [] : [`set server ${target} fqdn ${name}`]),
     `set server ${target} addr ${server.address} port ${server.port}`,
-    ...(mayBeUnresolved && !server.isDetached ? [`await ${slot.name}`] : []),
     `set server ${target} weight 0`,
     `set server ${target} state ready`,
     `set server ${target} health down`,
@@ -73,7 +73,7 @@ function updateCommands({ target, slot, server }: SlotChange, { nameServer }: Co
  * Returns the commands that take the server out of a slot. HAProxy cannot remove a name, and would look up that of a
  * removed container forever. So a free slot gets the balancer's own id, which the engine always knows.
  */
-function freeCommands({ target, slot, server }: SlotChange, { nameServer, ownId }: CommandContext): string[] {
-  const ownName = slot.isNamed && server === null ? nameOf({ container: ownId }, nameServer) : undefined;
+function freeCommands({ target, slot }: SlotChange, { nameServer, ownId }: CommandContext): string[] {
+  const ownName = slot.isNamed ? nameOf({ container: ownId }, nameServer) : undefined;
   return [`set server ${target} state maint`, ...(ownName ? [`set server ${target} fqdn ${ownName}`] : [])];
 }
