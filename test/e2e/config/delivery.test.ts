@@ -109,13 +109,13 @@ it('reports why a file cannot be written, and leaves the container unchanged', a
     `${closed}:/etc/app.env`,
     `${mounted}:/etc/app.env`,
     `${mounted}:/usr`,
-    `${mounted}:/nowhere/app.env`,
+    `${closed}:/nowhere/app.env`,
   ].map((target) => deliver({}, target));
   expect((await Promise.all(outcomes)).flat()).toEqual([
     'failed: the file system at that path is read-only: mount a writable volume; the container does not have the file',
     'failed: the file is a mount point and cannot be replaced: mount its folder instead; the container has the old file',
     'failed: a folder with that name exists; the container does not have the file',
-    'failed: the parent folder does not exist; the container does not have the file',
+    'failed: the file system at that path is read-only: mount a writable volume; the container does not have the file',
   ]);
 });
 

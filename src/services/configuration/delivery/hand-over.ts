@@ -18,6 +18,7 @@ import {
   type TargetRecord,
 } from './delivery-records.js';
 import { findOwnerOfCopy } from './file-ownership.js';
+import { createMissingFolders } from './missing-folders.js';
 import { inheritDeliveries, readStoredDeliveries } from './stored-deliveries.js';
 
 type ContainerRef = Pick<ContainerSummary, 'id' | 'name' | 'state' | 'labels' | 'networks'>;
@@ -195,6 +196,8 @@ async function copyFile(
   // The file may be in a volume that both containers share. `passOnSharedFiles` then changes its owner.
   if (isSameFile(existing, source.current)) return true;
   const folders = await findMissingFolders(engine, fromId, toId, posix.dirname(path));
+  // The nearest existing path may be a link of the image whose target zkd had to create in the old container.
+  await createMissingFolders(engine, toId, posix.dirname(folders[0]?.path ?? path));
   const owner = keepsOwner ? {} : await findOwnerOfCopy(engine, file, fromId, toId);
   await engine.writeFiles(toId, [...folders, { ...file, ...owner }]);
   return true;

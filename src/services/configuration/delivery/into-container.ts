@@ -21,11 +21,10 @@ import { isGone, isRemoved, takeTurn, type Turn } from '../../serving/index.js';
 import { addDeliveredPaths, type DeliveredPaths } from './delivered-paths.js';
 import { versionOf } from './delivery-source.js';
 import { chooseNewOwnership } from './file-ownership.js';
+import { RUNTIME_MOUNT } from './missing-folders.js';
 import { replaceFiles } from './replace-files.js';
 import { findRecipient } from './recipient.js';
 
-/** The engine writes underneath these mounts without an error, where the program cannot see the file. */
-const RUNTIME_MOUNT = /^\/(dev|proc|sys)\//;
 const POLL_INTERVAL_MS = 100;
 
 /**

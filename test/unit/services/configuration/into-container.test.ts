@@ -236,9 +236,19 @@ describe('a file for a container', () => {
     expect(engine.attached[0]?.calls).toContain('signal KILL');
   });
 
+  it('gets its missing folders, and leaves the existing ones as they are', async () => {
+    await engine.writeFiles('app', [{ path: '/srv', mode: 0o750, uid: 7, gid: 8 }]);
+    await deliver({ paths: ['/srv/a/b/x', '/srv/a/y'] });
+    const created = { mode: 0o755, uid: 0, gid: 0 };
+    expect(['/srv', '/srv/a', '/srv/a/b'].map(fileAt)).toMatchObject([
+      { mode: 0o750, uid: 7, gid: 8 },
+      created,
+      created,
+    ]);
+    expect(fileAt('/srv/a/b/x')?.content?.toString()).toBe('new');
+  });
+
   it('fails with a helpful message if it cannot be written', async () => {
-    const wrong = await failureOf(deliver({ paths: ['/nowhere/x'] }));
-    expect(wrong.message).toBe('the parent folder does not exist');
     expect((await failureOf(deliver({ paths: ['/etc'] }))).message).toBe('a folder with that name exists');
   });
 

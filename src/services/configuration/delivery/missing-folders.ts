@@ -1,0 +1,49 @@
+/** Creates the missing folders of a delivered file as a bind mount does. It needs no program in the container. */
+import { posix } from 'node:path';
+import type { ContainerDetails, Engine } from '../../../engine/index.js';
+import { ZkdError } from '../../../errors.js';
+
+const NEW_FOLDER = { mode: 0o755, uid: 0, gid: 0 } as const;
+
+/** The engine writes underneath these mounts without an error, where the program cannot see the file. */
+export const RUNTIME_MOUNT = /^\/(dev|proc|sys)\//;
+
+/**
+ * Creates a folder and its parents, unless they exist. If a symbolic link leads nowhere, its target is created. Rejects
+ * like `writeFiles`, and with `failure` if the program could not see the new folder.
+ */
+export async function createMissingFolders(engine: Engine, containerId: string, folder: string): Promise<void> {
+  if (folder === '/' || (await exists(engine, containerId, await followLink(engine, containerId, folder)))) return;
+  const realPath = await resolveLinks(engine, containerId, folder);
+  const container = await engine.findContainer(containerId);
+  if (container && isHidden(container, realPath))
+    throw new ZkdError('failure', `the engine cannot create ${folder} in a tmpfs: use another folder, or a volume`);
+  const missing: string[] = [];
+  for (let path = realPath; path !== '/' && !(await exists(engine, containerId, path)); path = posix.dirname(path))
+    missing.unshift(path);
+  const entries = missing.map((path) => ({ path, ...NEW_FOLDER }));
+  await engine.writeFiles(containerId, entries);
+}
+
+async function exists(engine: Engine, containerId: string, path: string): Promise<boolean> {
+  return (await engine.findChangeTime(containerId, path)) !== undefined;
+}
+
+async function followLink(engine: Engine, containerId: string, path: string): Promise<string> {
+  return (await engine.findLinkTarget(containerId, path)) ?? path;
+}
+
+async function resolveLinks(engine: Engine, containerId: string, path: string): Promise<string> {
+  let resolved = '/';
+  for (const name of path.split('/').filter(Boolean))
+    resolved = await followLink(engine, containerId, posix.join(resolved, name));
+  return resolved;
+}
+
+/** Whether the innermost mount of a folder exists only inside the running container. */
+function isHidden({ volumes, bindMounts = [], tmpfsMounts = [] }: ContainerDetails, folder: string): boolean {
+  const mounts = [...Object.keys(volumes), ...bindMounts, ...tmpfsMounts];
+  const enclosing = mounts.filter((mount) => `${folder}/`.startsWith(posix.join(mount, '/')));
+  const [innermost] = enclosing.toSorted((a, b) => b.length - a.length);
+  return innermost === undefined ? RUNTIME_MOUNT.test(folder) : tmpfsMounts.includes(innermost);
+}
