@@ -199,6 +199,7 @@ export interface ContainerDetails extends ContainerSummary {
    */
   readonly lastHealthCheck: {
     readonly startedAt: string;
+    readonly endedAt?: string;
     readonly hasPassed: boolean;
     readonly output?: string;
   } | null;

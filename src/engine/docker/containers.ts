@@ -103,6 +103,7 @@ interface HealthCheckConfig {
 
 interface HealthCheckResult {
   readonly Start: string;
+  readonly End?: string;
   readonly ExitCode: number;
   readonly Output?: string;
 }
@@ -217,7 +218,9 @@ function toHealthCheck(check: Nullable<HealthCheckConfig>): HealthCheck | undefi
 }
 
 function toLastHealthCheck(last: HealthCheckResult | undefined): ContainerDetails['lastHealthCheck'] {
-  return last ? { startedAt: toUtc(last.Start), hasPassed: last.ExitCode === 0, output: last.Output } : null;
+  if (!last) return null;
+  const endedAt = last.End === undefined ? undefined : toUtc(last.End);
+  return { startedAt: toUtc(last.Start), endedAt, hasPassed: last.ExitCode === 0, output: last.Output };
 }
 
 /**

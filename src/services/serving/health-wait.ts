@@ -15,6 +15,8 @@ export interface HealthTimeout {
   readonly timeoutMs: number;
   /** Whether neither a flag nor a variable has set the timeout. Only then can a health check extend it. */
   readonly isDefaultTimeout?: boolean;
+  /** Whether the program gets a file without a notification. A distant health check is then not awaited. */
+  readonly isUnnotified?: boolean;
 }
 
 interface HealthWaitOptions extends HealthTimeout {
@@ -29,6 +31,26 @@ function maxTimeToResultMs({ intervalMs, timeoutMs, retries, startPeriodMs = 0 }
   const attempts = retries || ENGINE_DEFAULTS.retries;
   // A check that does not count may still be running at the beginning.
   return startPeriodMs + checkMs + attempts * (pauseMs + checkMs);
+}
+
+export interface CheckSchedule {
+  /** When the last check has started, by the engine's clock. */
+  readonly lastStartedAt: number;
+  /** When the next check starts, by the engine's clock. That is in the past while it is running. */
+  readonly dueAt: number;
+  readonly intervalMs: number;
+  /** How long a check is expected to take. */
+  readonly durationMs: number;
+}
+
+/** Returns undefined if no check has run yet. The engine counts the interval from the end of the last check. */
+export function findCheckSchedule({ healthCheck, lastHealthCheck }: ContainerDetails): CheckSchedule | undefined {
+  if (!healthCheck || !lastHealthCheck) return undefined;
+  const lastStartedAt = Date.parse(lastHealthCheck.startedAt);
+  const endedAt = Date.parse(lastHealthCheck.endedAt ?? lastHealthCheck.startedAt);
+  const intervalMs = healthCheck.intervalMs || ENGINE_DEFAULTS.intervalMs;
+  const durationMs = endedAt - lastStartedAt + PROCESS_START_MS;
+  return { lastStartedAt, dueAt: endedAt + intervalMs, intervalMs, durationMs };
 }
 
 export class HealthWait {

@@ -30,7 +30,7 @@ export { adviseOnRollout, BEING_REPLACED, isBeingReplaced } from './last-replica
 export { stopAfterDrain } from './stop-after-drain.js';
 export { takeTurn, type Turn } from './take-turn.js';
 export { UpdatedReplicas, type Setback } from './updated-replicas.js';
-export { awaitComeback, waitUntilHealthy } from './wait-until-healthy.js';
+export { awaitComeback, confirmUnnotified, waitUntilHealthy } from './wait-until-healthy.js';
 export { awaitStable } from './await-stable.js';
 export { describeExclusions } from './check-agent.js';
 export type { HealthTimeout } from './health-wait.js';

@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 import { retryUntil, waitUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { classifyContainer, describeContainerState, effectiveHealth, hasStopped } from '../registry/index.js';
-import { HealthWait, type HealthTimeout } from './health-wait.js';
+import { findCheckSchedule, HealthWait, type HealthTimeout } from './health-wait.js';
 import { describeExit, STATE_CHANGE } from './container-exits.js';
 
 const POLL_INTERVAL_MS = 100;
@@ -21,6 +21,8 @@ export interface NotifiedContainer {
   readonly wasRestarted: boolean;
   /** Whether the container only has to keep running, like one without a health check. */
   readonly ignoresHealth?: boolean;
+  /** The engine's time after which a check has to start. By default, that is the beginning of the wait. */
+  readonly notifiedAt?: number;
 }
 
 /** With `still-unhealthy`, the container was unhealthy before the new file, and may yet recover. */
@@ -70,7 +72,7 @@ export async function waitUntilHealthy(
   const health = notified.ignoresHealth ? null : effectiveHealth(notified.container);
   const startedAt = performance.now();
   // A health check that started before the notification says nothing about the new file.
-  const notifiedAt = health === null ? 0 : await engine.readClock();
+  const notifiedAt = health === null ? 0 : (notified.notifiedAt ?? (await engine.readClock()));
   const wait = new HealthWait(options);
   let code: 'negative' | 'timeout' = 'timeout';
   const poll = async (): Promise<ContainerDetails | undefined> => {
@@ -85,6 +87,37 @@ export async function waitUntilHealthy(
   if (healthy) return healthy;
   const problem = health === null ? 'it did not become stable' : 'no health check succeeded';
   throw unwellError(code, `${problem} within ${formatDurationMs(wait.timeoutMs)}`);
+}
+
+/**
+ * Checks a healthy container that has received a file without a notification. If its next health check is not due
+ * within the timeout, it only has to keep running. Rejects like {@link waitUntilHealthy}.
+ */
+export async function confirmUnnotified(
+  engine: Engine,
+  container: ContainerDetails,
+  options: WaitOptions,
+): Promise<ContainerDetails> {
+  const notified = { container, wasRestarted: false };
+  // The program needs some time to notice the file.
+  const running = await waitUntilHealthy(engine, { ...notified, ignoresHealth: true }, options);
+  const schedule = findCheckSchedule(running);
+  if (!schedule || hasDeteriorated(container, running)) return waitUntilHealthy(engine, notified, options);
+  const { lastStartedAt, dueAt, intervalMs, durationMs } = schedule;
+  const hasTimeForAnotherCheck = intervalMs + 2 * durationMs <= options.timeoutMs;
+  if (hasTimeForAnotherCheck) return waitUntilHealthy(engine, notified, options);
+  const dueInMs = dueAt - (await engine.readClock());
+  if (dueInMs > options.timeoutMs) return running;
+  // The next check may be the only one in time. So it counts even if it has already started, and it gets time to end.
+  const timeoutMs = Math.max(options.timeoutMs, dueInMs + durationMs);
+  return waitUntilHealthy(engine, { ...notified, notifiedAt: lastStartedAt }, { ...options, timeoutMs });
+}
+
+/** Whether a container is no longer healthy, or has failed a check since an earlier inspection. */
+function hasDeteriorated(earlier: ContainerDetails, current: ContainerDetails): boolean {
+  const check = current.lastHealthCheck;
+  const hasNewFailure = check?.hasPassed === false && check.startedAt !== earlier.lastHealthCheck?.startedAt;
+  return hasNewFailure || effectiveHealth(current) !== 'healthy';
 }
 
 /** Waits until a container that has exited runs again and is healthy. Rejects like {@link waitUntilHealthy}. */
@@ -103,5 +136,7 @@ export async function awaitComeback(engine: Engine, id: string, options: WaitOpt
   };
   const container = await retryUntil(findRunning, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
   if (!container) throw unwellError('timeout', `it did not start again within ${formatDurationMs(timeoutMs)}`);
+  if (options.isUnnotified && effectiveHealth(container) === 'healthy')
+    return confirmUnnotified(engine, container, options);
   return waitUntilHealthy(engine, { container, wasRestarted: false }, options);
 }

@@ -2,7 +2,7 @@
 import type { ContainerDetails, Engine } from '../../../engine/index.js';
 import { hasReason } from '../../../errors.js';
 import { effectiveHealth } from '../../registry/index.js';
-import { awaitComeback, awaitReturn, findExit, waitUntilHealthy } from '../../serving/index.js';
+import { awaitComeback, awaitReturn, confirmUnnotified, findExit, waitUntilHealthy } from '../../serving/index.js';
 import { signalOf } from './after-delivery.js';
 import type { FileWithBackup } from './backup.js';
 import type { ContainerDelivery } from './container-delivery.js';
@@ -39,7 +39,7 @@ export async function checkContainer(
     const exit = await findExit(engine, container, signalOf(after), startedAt);
     if (typeof exit !== 'object' || exit.exitCode !== 0) throw error;
     if (mayFinish(container, delivery, found)) return undefined;
-    const healthy = await awaitComeback(engine, container.id, delivery);
+    const healthy = await awaitComeback(engine, container.id, { ...delivery, isUnnotified: after.kind === 'nothing' });
     if (serving && isServiceInstance && !isOutOfService) await awaitReturn(container.id, serving);
     return healthy;
   }
@@ -52,10 +52,11 @@ async function awaitHealth(
 ): Promise<ContainerDetails> {
   const { kind } = delivery.after;
   if (kind !== 'nothing') return waitUntilHealthy(engine, { container, wasRestarted: kind === 'restart' }, delivery);
+  const health = effectiveHealth(container);
+  if (health === 'healthy') return confirmUnnotified(engine, container, delivery);
   // The program needs some time to notice the file. If it is still starting, it may also be waiting for another one.
   const running = await waitUntilHealthy(engine, { container, wasRestarted: false, ignoresHealth: true }, delivery);
-  const health = effectiveHealth(container);
   const hasToRecover = delivery.isCanary && health === 'unhealthy';
-  if (health !== 'healthy' && !hasToRecover) return running;
+  if (!hasToRecover) return running;
   return waitUntilHealthy(engine, { container, wasRestarted: false }, delivery);
 }

@@ -17,5 +17,6 @@ export async function toServingContext(clients: Clients, request: DeliveryReques
   const isForService = request.targets.some(({ service }) => service !== null);
   const identity = isForService ? await request.identify() : undefined;
   const root = roots.registry;
-  return { ...identity, ...clients, root, timeoutMs, isDefaultTimeout, signal, observer, drainedIds: new Set() };
+  const healthRules = { timeoutMs, isDefaultTimeout, isUnnotified: request.after.kind === 'nothing' };
+  return { ...identity, ...clients, ...healthRules, root, signal, observer, drainedIds: new Set() };
 }
