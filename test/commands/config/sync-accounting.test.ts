@@ -187,11 +187,21 @@ it('a program that crashes as soon as its file is written stops the delivery', a
     expect([engine.container(name).state, fileOf(name)]).toEqual(['running', 'COLOR=blue\n']);
 });
 
-it('a user without the permission for rollouts can deliver, and is warned', async () => {
-  world.znodes.put('/zkd/rollouts', { acl: parseAcl(`digest:${digestId('alice:pass')}:cdrwa`) });
-  const { exitCode, stderr } = await sync(SERVICE);
-  expect([exitCode, fileOf('web-1')], stderr).toEqual([0, 'COLOR=blue\n']);
-  expect(stderr).toContain('cannot keep a rollout of "web" from running');
+describe('a delivery whose turn among rollouts an ACL denies', () => {
+  const alice = `digest:${digestId('alice:pass')}:cdrwa`;
+
+  it.each([alice, `${alice},world:anyone:r`])('exits with 11, and names the znode with %s', async (acl) => {
+    world.znodes.put('/zkd/rollouts', { acl: parseAcl(acl) });
+    const { exitCode, stderr } = await sync(SERVICE);
+    expect([exitCode, fileOf('web-1')], stderr).toEqual([11, undefined]);
+    expect(stderr).toContain('zkd znode acl get /zkd/rollouts --connect');
+  });
+
+  it('succeeds with the credentials, or for a container that is named', async () => {
+    world.znodes.put('/zkd/rollouts', { acl: parseAcl(alice) });
+    expect(await sync(['app', '--target', 'web-1:/other.env'])).toMatchObject({ exitCode: 0 });
+    expect(await sync(SERVICE, { env: { ZKD_AUTH: 'digest:alice:pass' } })).toMatchObject({ exitCode: 0 });
+  });
 });
 
 describe('the message after a failure', () => {

@@ -3,9 +3,11 @@
  * rollout could copy the previous file to a container that the delivery does not know. A watcher must not do that: it
  * updates new containers by itself, and a rollout waits for that.
  */
-import { hasCode, messageOf } from '../../../errors.js';
-import type { Suggestion } from '../../../runtime/text/suggestion.js';
-import { acquireServiceLease, type Clients } from '../../registry/index.js';
+import { hasReason, ZkdError } from '../../../errors.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { parentPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { acquireServiceLease, serviceLeasePath, type Clients } from '../../registry/index.js';
 import type { DeliveryOutcome, DeliveryRequest } from './container-update.js';
 import { DeliveryLease } from './delivery-lease.js';
 import { GuardedDelivery } from './guarded-delivery.js';
@@ -77,20 +79,39 @@ export async function planSingleDelivery(
   };
 }
 
-/** Waits until no rollout or removal of the service runs. */
+/** Waits until no rollout or removal of the service runs. Rejects with `denied` if an ACL prevents that. */
 async function awaitServiceLease(
   { session }: Clients,
   service: string,
   plan: DeliveryRequest,
-  { signal, onWait, onWarning, outageTimeoutMs }: SingleDeliveryContext,
+  { signal, onWait, outageTimeoutMs }: SingleDeliveryContext,
 ): Promise<void> {
   const announceWait = (holder: string): void => onWait(`Waiting for a rollout or removal: ${holder}`);
   try {
     const work = { engineId: plan.engine.id, service, work: 'delivery', outageTimeoutMs } as const;
     await acquireServiceLease(session, work, signal, announceWait);
   } catch (error) {
-    // A user who may deliver files does not need the permission for rollouts.
-    if (!hasCode(error, 'denied')) throw error;
-    onWarning(`The delivery cannot keep a rollout of "${service}" from running at the same time: ${messageOf(error)}`);
+    if (!(error instanceof ZkdError) || !hasReason(error, 'no-auth')) throw error;
+    const path = await findNearestNode(session, serviceLeasePath(plan.engine.id, service));
+    const message = `The file was not delivered, because an ACL does not let zkd take turns with the rollouts of "${service}"`;
+    const remedy = advice`Your user needs the permissions to create and read below ${path}. To see who has them: ${cmd`zkd znode acl get ${path}`}`;
+    throw new ZkdError('denied', message, {
+      cause: error,
+      suggestions: [...error.suggestions, remedy],
+      details: { reason: 'no-auth', path },
+    });
   }
+}
+
+/** Returns the path, or else its nearest ancestor that exists. The ACL of that znode decides about a creation. */
+async function findNearestNode(session: ZooKeeperSession, path: string): Promise<string> {
+  const parent = parentPath(path);
+  if (parent === null) return path;
+  const isPresent = await session.exists(path).catch(
+    ignoreError('Only an existing znode can deny a request', {
+      only: (error) => hasReason(error, 'no-auth'),
+      fallback: true,
+    }),
+  );
+  return isPresent ? path : findNearestNode(session, parent);
 }
