@@ -235,3 +235,28 @@ it('the value of another flag is no template, even if it starts like -f', async 
   const { stdout } = await (await createChangeWorld()).run('config:get', 'app/none --default -f{{x}}');
   expect(stdout).toContain('-f{{x}}');
 });
+
+describe('the error for a value of --format', () => {
+  /** These commands write a file, and accept no value at all. */
+  const WITHOUT_FORMAT = ['cluster backup', 'cluster user add', 'config render', 'znode export'];
+
+  it.each(commands.filter(({ name }) => !WITHOUT_FORMAT.includes(name)))(
+    'does not call it unknown in $name',
+    async ({ id }) => {
+      for (const line of ['--format Other', '--format=a,b', '--format']) {
+        const result = await runOffline(id, line);
+        expect(result).toMatchObject(REJECTED);
+        expect(result.stderr).not.toMatch(/Unknown flag/);
+      }
+    },
+  );
+
+  it.each([
+    ['config:export', 'web --format dotenv', '--format "dotenv" is not valid: use json, or a template'],
+    ['cluster:ls', '--format=JSON', '--format "JSON" is not valid: use a value of --output, or a template'],
+    ['znode:rm', '/a --format {{.Path}}', '--format "{{.Path}}" is not valid: use json\n'],
+    ['znode:stat', '/a --format --quiet', '--format requires a value: use json'],
+  ])('says what %s accepts instead of %s', async (id, line, message) => {
+    expect((await runOffline(id, line)).stderr).toContain(message);
+  });
+});

@@ -280,6 +280,7 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
       flags: Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true }),
       argv: this.argv,
       child: this.invocation.child,
+      isInShell: this.context.shell !== undefined,
       variables: this.invocation.variables,
       peekEngine: () => this.#engine.peek(),
     });

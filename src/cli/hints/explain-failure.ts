@@ -9,6 +9,8 @@ import type { CommandSummary } from './table/scope.js';
 interface FailedCall extends CommandSummary {
   /** The words on the command line, which may not have been parsed. */
   readonly argv: readonly string[];
+  /** Whether the command is a line of `znode shell`, which has neither aliases nor templates. */
+  readonly isInShell: boolean;
   readonly variables: readonly UsedVariable[];
   /** Returns the engine if the command has opened it. */
   readonly peekEngine: () => Promise<Engine | undefined>;
@@ -22,7 +24,9 @@ export async function explainFailure(error: Error, call: FailedCall): Promise<Fa
   if (failure.code === 'not-found') return toFailure(explained, name, flags);
   const { findHints, nameUnsupportedVariables } = await import('./usage-error.js');
   const { withVariableSources } = await import('./variable-source.js');
-  const named = nameUnsupportedVariables(explained, call, argv);
+  const { explainFormatValue } = await import('./format-value.js');
+  const formatError = call.isInShell ? undefined : explainFormatValue(error, call, argv);
+  const named = formatError ?? nameUnsupportedVariables(explained, call, argv);
   return withVariableSources(toFailure(named, name, flags, findHints(error, call, argv)), error, call);
 }
 
