@@ -4,9 +4,11 @@ import { flagsOf, loadCommands } from '../support/commands.js';
 
 /** Each flag that has a variable. */
 const uses = [...(await loadCommands())].flatMap(([id, command]) =>
-  Object.entries(flagsOf(command)).flatMap(([name, { env, type, options }]) => {
+  Object.entries(flagsOf(command)).flatMap(([flag, { env, type, options }]) => {
     if (env === undefined) return [];
     const [topic = ''] = id.split(':');
+    // The `config` commands have another `--root`, so their flag for the root of the services has another name.
+    const name = flag === 'registry' ? 'root' : flag;
     return [{ id, topic, name, variable: env, values: options?.join('|') ?? type }];
   }),
 );
@@ -54,8 +56,8 @@ it('no flag that confirms, selects or widens a change has a variable', () => {
 
 it('a variable is named after its flag, with or without the topic', () => {
   const isNamedAfterFlag = ({ topic, name, variable }: Use): boolean => {
-    // A balancer reads the same registry as the `containers` commands.
-    const owner = topic === 'lb' && name === 'root' ? 'containers' : topic;
+    // Balancers and deliveries read the same registry as the `containers` commands.
+    const owner = variable === 'ZKD_CONTAINERS_ROOT' ? 'containers' : topic;
     return [name, `${owner}-${name}`].some((words) => variable === `ZKD_${words.toUpperCase().replaceAll('-', '_')}`);
   };
   expect(uses.filter((use) => !isNamedAfterFlag(use))).toEqual([]);

@@ -30,7 +30,15 @@ export interface ManifestCommand {
   readonly changes?: boolean | readonly string[];
 }
 
-const CARRIED_FLAGS = [...TARGET_FLAGS, 'root', 'super-user', ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS, ...ENGINE_FLAGS];
+const CARRIED_FLAGS = [
+  ...TARGET_FLAGS,
+  'root',
+  'registry',
+  'super-user',
+  ...ACCESS_FLAGS,
+  ...OTHER_SIDE_FLAGS,
+  ...ENGINE_FLAGS,
+];
 
 interface CommandTable {
   readonly groups: readonly CommandGroup[];

@@ -1,4 +1,4 @@
-/** The flags that have two variables. The one with the name of the topic overrides the one that the flag declares. */
+/** The flags that have two variables. The one that belongs to the topic overrides the one that the flag declares. */
 
 /** The part of a flag's definition used here. */
 interface Flag {
@@ -13,7 +13,8 @@ interface TopicVariable {
 
 export const TOPIC_VARIABLES: readonly TopicVariable[] = [
   { topic: 'cluster', name: 'ZKD_CLUSTER_IMAGE', overrides: 'ZKD_IMAGE' },
-  // A balancer reads the same registry as the `containers` commands.
+  // Deliveries, templates and balancers read the same registry as the `containers` commands.
+  { topic: 'config', name: 'ZKD_REGISTRY', overrides: 'ZKD_CONTAINERS_ROOT' },
   { topic: 'lb', name: 'ZKD_LB_ROOT', overrides: 'ZKD_CONTAINERS_ROOT' },
 ];
 

@@ -121,8 +121,9 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
   const { nameWords, args, child } = command;
   const isByName = selectsByName(command, flags);
   const name = isByName ? nameFor(command, flags) : [];
-  const groups = isByName ? [ENGINE_FLAGS] : flagGroupsOf(command, target.topic);
-  const addedFlags = groups.flatMap((names) => formatFirstFlag(command, names, flags));
+  const groups = isByName ? [ENGINE_FLAGS] : flagGroupsOf(command);
+  const values = { ...flags, ...selectRoots(flags, command.topic, target.topic) };
+  const addedFlags = groups.flatMap((names) => formatFirstFlag(command, names, values));
   // A suggestion to repeat a dry run must not make the real change when it is pasted.
   const dryRun = repeatsDryRun(command, target) && !args.includes('--dry-run') ? ['--dry-run'] : [];
   return ['zkd', ...nameWords, ...name, ...args, ...addedFlags, ...dryRun, ...child];
@@ -254,14 +255,17 @@ function nameFor({ topic, flags, args, namePosition }: ZkdCommandLine, target: T
 }
 
 /** Returns the target flags in the order in which they are added. Flags in the same group are alternatives. */
-function flagGroupsOf(command: ZkdCommandLine, currentTopic: string): (readonly string[])[] {
-  const { topic } = command;
-  // `--root` is the registry's root in some topics, and the configuration's root in another.
-  const hasSameRoot = topic === currentTopic || (usesRegistry(topic) && usesRegistry(currentTopic));
-  const root = hasSameRoot ? ['root'] : [];
+function flagGroupsOf(command: ZkdCommandLine): (readonly string[])[] {
   const ensemble = namesEnsemble(command) ? [] : TARGET_FLAGS;
-  const singleFlags = [...root, 'super-user', ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS];
+  const singleFlags = ['root', 'registry', 'super-user', ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS];
   return [ensemble, ...singleFlags.map((name) => [name]), ENGINE_FLAGS];
+}
+
+/** `--root` is the registry's root in some topics. In others, it has another meaning, and `--registry` replaces it. */
+function selectRoots(flags: TargetFlags, topic: string, currentTopic: string): TargetFlags {
+  const registry = usesRegistry(currentTopic) ? flags['root'] : flags['registry'];
+  if (usesRegistry(topic)) return { root: registry };
+  return { root: topic === currentTopic ? flags['root'] : undefined, registry };
 }
 
 export const usesRegistry = (topic: string): boolean => topic === 'containers' || topic === 'lb';

@@ -32,7 +32,7 @@ export function readTarget(invocation: Invocation, env: NodeJS.ProcessEnv, ofShe
   const { topic, variables } = invocation;
   const collect = (valueOf: (name: string) => string | undefined): TargetFlags =>
     Object.fromEntries(
-      [...ENGINE_FLAGS, ...TARGET_FLAGS, ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS, 'root', 'super-user']
+      [...ENGINE_FLAGS, ...TARGET_FLAGS, ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS, 'root', 'registry', 'super-user']
         // Remove the password that an address may contain.
         .map((name) => [name, valueOf(name)?.replace(/(\/\/[^/:@]*):[^/]*@/g, '$1@')] as const)
         .filter(([, value]) => value),

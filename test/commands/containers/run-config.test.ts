@@ -36,6 +36,21 @@ it('writes the file before each replica starts, and records it as a delivery', a
   expect((await job.succeed('config:status')).stdout).toMatch(/web-1.*\n.*web-2/);
 });
 
+it('creates a missing folder, also in the replacement of a rollout', async () => {
+  job.startAgent();
+  await job.succeed('containers:run web:1 --service web --port 80 --config shop:/opt/shop/conf/a.env --wait');
+  await job.succeed('containers:rollout web --image web:2');
+  expect(String(await world.engine.readFile('web-1', '/opt/shop/conf/a.env'))).toBe('MODE=live\n');
+  expect(await world.engine.findFolder('web-1', '/opt/shop')).toMatchObject({ mode: 0o755, uid: 0, gid: 0 });
+});
+
+it('suggests a delivery in the same registry if a running replica is outdated', async () => {
+  await job.succeed(`${RUN} --root /services`);
+  await job.succeed('config:set shop/mode test');
+  const { stderr } = await job.succeed(`${RUN} --root /services`);
+  expect(stderr).toMatch(/zkd config sync --service web .*--registry \/services/);
+});
+
 it('gives every replica version 3 of its label, which the other commands accept', async () => {
   const readLabel = (name: string): unknown => JSON.parse(world.engine.container(name).spec.labels?.['zkd.run'] ?? '');
   job.startAgent();
@@ -138,7 +153,7 @@ it('finishes a run that was killed before it wrote the file', async () => {
 
 it.each([
   ['a prefix without keys', '--config other:/tmp/other.json', 3],
-  ['a missing folder', '--config shop:/missing/shop.json', 1],
+  ['a path that is a folder', '--config shop:/tmp', 1],
   ['a relative path', '--config shop:shop.json', 2],
   ['a repeated path', `--config shop:${PATH}`, 2],
   ['an unknown signal', '--reload-signal RELOAD', 2],

@@ -25,7 +25,7 @@ export const rootFlag = {
 /** The flag for the registry's path, for commands whose `--root` has another meaning. */
 export const registryFlag = {
   registry: custom({
-    env: 'ZKD_REGISTRY',
+    env: 'ZKD_CONTAINERS_ROOT',
     helpValue: 'PATH',
     default: DEFAULT_ROOT,
     parse: async (input) => parseRoot(input),
