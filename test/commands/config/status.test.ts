@@ -50,7 +50,7 @@ describe('config status', () => {
   });
 
   it('forgets a mistaken target of a running container', async () => {
-    const typo = `web-1:/ect${PATH}`;
+    const typo = `web-1:/dev${PATH}`;
     expect((await sync(['app', '--target', `web-1:${PATH}`])).exitCode).toBe(0);
     expect((await sync(['app', '--target', typo])).exitCode).toBe(9);
     expect((await targetsNow()).exitCode).toBe(10);
