@@ -149,7 +149,7 @@ async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise
     'remote:rm': { argv: ['far'] },
     'cluster:ls': { argv: [] },
     'cluster:ps': { argv: ['zk'] },
-    'cluster:status': { argv: ['zk'] },
+    'cluster:status': { argv: ['zk', '--services'] },
     'cluster:top': { argv: ['zk', '--count', '1', '--interval', '100ms'] },
     'cluster:helper-pod': { argv: ['zk-0', '--kube', 'prod/zk'], env: kubectl.env },
     'cluster:df': { argv: ['zk'] },
@@ -267,6 +267,7 @@ async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise
 
 /** Other commands must exit with 0, or with 130 if they are interrupted. One that fails early would show no text. */
 const EXIT_CODES: Readonly<Record<string, number>> = {
+  'cluster:status': 10,
   'containers:rm': 9,
   // These commands report a difference, a timeout or a rejection that is part of their scenario.
   'znode:diff': 10,

@@ -6,7 +6,8 @@ import { readDeliveryStatus, type DeliveryStatus } from '../configuration/index.
 import { inspectWithOwners, viewEngine } from '../registry/index.js';
 import { readBalancerFacts, type BalancerFacts } from './balancers.js';
 import { selectFiles } from './files.js';
-import { listProblems, type ServiceFacts } from './problems.js';
+import type { ServiceFacts } from './findings.js';
+import { listProblems } from './problems.js';
 import { assignReplicas, mayBeReplica, readRegistryFacts, type RegistryFacts } from './read-registry.js';
 import { describeReplicas } from './replicas.js';
 import type { StatusRequest } from './request.js';
@@ -86,7 +87,7 @@ function needsAgent({ replicas, balancers }: ServiceFacts): boolean {
 function summarize(service: ServiceFacts): Omit<ServiceStatus, 'name' | 'root' | 'chroot'> {
   const replicas = service.replicas.map(({ status }) => status);
   return {
-    ready: replicas.filter(({ state }) => state === 'ready').length,
+    ready: replicas.filter(({ condition }) => condition === 'ready').length,
     registered: replicas.filter(({ registered }) => registered).length,
     images: [...new Set(replicas.flatMap(({ image }) => image ?? []))].sort(compare),
     config: service.files.state,

@@ -20,9 +20,9 @@ export interface DescribedReplica {
   readonly missing?: Pick<MissingRecord, 'kind' | 'cause'>;
 }
 
-type State = Pick<ReplicaStatus, 'state' | 'cause'>;
+type Assessment = Pick<ReplicaStatus, 'condition' | 'cause'>;
 
-const DRAINED: State = { state: 'drained', cause: 'it is drained' };
+const DRAINED: Assessment = { condition: 'drained', cause: 'it is drained' };
 const OUTDATED_RECORD = { kind: 'unwritten', cause: 'its record has the address of another container' } as const;
 const NO_RECORD = { kind: 'unwritten', cause: 'it has no record' } as const;
 
@@ -53,24 +53,28 @@ function describeLocal(
 ): DescribedReplica {
   const { local, records, missing } = replica;
   const { name, image } = local.container;
-  const { state, cause } = classifyLocal(local, records, facts);
+  const { condition, cause } = classifyLocal(local, records, facts);
   const registered = missing === undefined;
-  return { ...replica, status: { name, image, state, registered, cause: cause ?? missing?.cause ?? null } };
+  return { ...replica, status: { name, image, condition, registered, cause: cause ?? missing?.cause ?? null } };
 }
 
-function classifyLocal({ container }: LocalReplica, records: readonly Registration[], facts: RegistryFacts): State {
+function classifyLocal(
+  { container }: LocalReplica,
+  records: readonly Registration[],
+  facts: RegistryFacts,
+): Assessment {
   const { marks = new Set<string>() } = facts.agentView.facts;
   const condition = classifyCondition(container, marks, facts.session);
   if (condition?.kind === 'drained') return DRAINED;
-  if (condition?.kind === 'pending') return { state: 'restarting', cause: condition.cause };
+  if (condition?.kind === 'pending') return { condition: 'restarting', cause: condition.cause };
   const state = classifyReplica(container, { crashLoop: 'distrust' });
-  if ('cause' in state) return { state: state.kind, cause: state.cause };
-  if (state.kind === 'starting') return { state: 'starting', cause: findStateProblem(container) ?? null };
+  if ('cause' in state) return { condition: state.kind, cause: state.cause };
+  if (state.kind === 'starting') return { condition: 'starting', cause: findStateProblem(container) ?? null };
   // A killed restart or delivery has left this drain.
   if (isDrained(marks, container.id)) return DRAINED;
   // A record may still be drained for a moment after the end of a drain.
   const isDisabled = records.length > 0 && records.every(({ usable, drained }) => !usable && !drained);
-  return isDisabled ? classifyRecords(records) : { state: 'ready', cause: null };
+  return isDisabled ? classifyRecords(records) : { condition: 'ready', cause: null };
 }
 
 function describeRecorded(id: string, records: readonly Registration[]): DescribedReplica {
@@ -79,9 +83,9 @@ function describeRecorded(id: string, records: readonly Registration[]): Describ
   return { records, status: { ...identity, ...classifyRecords(records), registered: true } };
 }
 
-function classifyRecords(records: readonly Registration[]): State {
-  if (records.some(({ usable }) => usable)) return { state: 'ready', cause: null };
+function classifyRecords(records: readonly Registration[]): Assessment {
+  if (records.some(({ usable }) => usable)) return { condition: 'ready', cause: null };
   if (records.some(({ drained }) => drained)) return DRAINED;
   const problem = records.find((record) => record.problem !== null)?.problem;
-  return { state: 'disabled', cause: `its record ${problem ?? 'keeps it out of service'}` };
+  return { condition: 'disabled', cause: `its record ${problem ?? 'keeps it out of service'}` };
 }

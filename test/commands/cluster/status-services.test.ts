@@ -4,9 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import type { ServicesStatus } from '../../../src/services/status/index.js';
+import { readServicesStatus, type ServicesStatus } from '../../../src/services/status/index.js';
 import { FakeAgentProcesses } from '../../fakes/fake-agent-processes.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
+import { openFakeSession } from '../../fakes/fake-session.js';
 import type { RunOptions } from '../../support/run-command.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 import { startAgent } from '../../support/worlds/registry-agent.js';
@@ -65,7 +66,7 @@ describe('with an agent', () => {
       agents: [{ root: '/docker', chroot: null, state: 'running', needed: true }],
       services: [
         { name: 'web', ready: 2, registered: 2, config: 'current', balancers: [{ up: 2 }, { up: 2 }] },
-        { name: 'worker', config: null, replicas: [{ name: 'worker-1', state: 'ready', registered: true }] },
+        { name: 'worker', config: null, replicas: [{ name: 'worker-1', condition: 'ready', registered: true }] },
       ],
     });
   });
@@ -80,6 +81,16 @@ describe('with an agent', () => {
     await expect
       .poll(readStatus)
       .toMatchObject({ exitCode: 0, services: [{ ready: 3, registered: 3, images: ['web:1', 'web:2'] }] });
+  });
+
+  it('checks only the services that its caller selects', async () => {
+    await world.succeed('containers:run web:1 --service worker --port none --wait');
+    await world.succeed('lb:up web');
+    world.engine.exit('web-1', 1);
+    await using session = await openFakeSession(world.znodes);
+    const registries = [{ session, root: '/docker', identity: { cluster: 'zk' } }];
+    const status = await readServicesStatus({ engine: world.engine, registries, services: ['worker'] });
+    expect(status).toMatchObject({ services: [{ name: 'worker' }], problems: [] });
   });
 
   it('counts an instance that has only a record', async () => {
@@ -149,6 +160,12 @@ describe('with an agent', () => {
   it('fails for a balancer without a service', async () => {
     await world.succeed('lb:up gone');
     await repair('balancer', 'Start the service, or remove the balancer: zkd lb rm zkd-lb-gone --force --cluster zk');
+  });
+
+  it('fails for a balancer whose service has only workers', async () => {
+    await world.succeed('lb:up worker');
+    await world.succeed('containers:run web:1 --service worker --port none --wait');
+    expect(await readStatus()).toMatchObject({ exitCode: 10, problems: [{ kind: 'balancer', service: 'worker' }] });
   });
 
   it("leaves out another ensemble's service and balancer of the same name", async () => {
@@ -240,6 +257,25 @@ describe('the services are unknown', () => {
   it('if the members are healthy, but give no session', async () => {
     const openError = () => new ZkdError('zookeeper-unavailable', 'No server responds');
     expect(await readStatusWith({ openError })).toMatchObject(UNKNOWN);
+  });
+});
+
+describe('the doctor', () => {
+  const readConclusion = async (): Promise<unknown> => {
+    const { conclusion } = JSON.parse((await world.run('doctor zk --json')).stdout) as { conclusion: object };
+    return conclusion;
+  };
+
+  it('names the command only while the ensemble has services', async () => {
+    const step = expect.stringMatching(/: zkd cluster status zk --services$/) as string;
+    expect(await readConclusion()).toMatchObject({ state: 'healthy', nextSteps: [step] });
+    await world.succeed('containers:rm web --force');
+    await world.succeed('cluster:up other --size 1 --client-port auto');
+    await world.succeed('containers:run web:1 --service web --port 80 --cluster other');
+    await world.succeed('lb:up web --cluster other');
+    expect(await readConclusion()).toMatchObject({ state: 'healthy', nextSteps: [] });
+    await world.start('own');
+    expect(await readConclusion()).toMatchObject({ nextSteps: [step] });
   });
 });
 

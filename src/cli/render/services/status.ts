@@ -81,10 +81,10 @@ function renderProblem({ kind, message, fix }: ServiceProblem<string>, style: St
 
 /** Names the replicas that are out of service on purpose, which is no problem by itself. */
 function renderOutOfService({ replicas }: ServiceStatus, style: Style): string[] {
-  const idle = replicas.filter(({ state }) => ['stopped', 'drained', 'restarting', 'disabled'].includes(state));
-  const byState = Map.groupBy(idle, ({ state }) => state);
-  return Array.from(byState, ([state, group]) => {
+  const idle = replicas.filter(({ condition }) => ['stopped', 'drained', 'restarting', 'disabled'].includes(condition));
+  const byCondition = Map.groupBy(idle, ({ condition }) => condition);
+  return Array.from(byCondition, ([condition, group]) => {
     const names = group.map(({ name }) => name).join(', ');
-    return `${style.warning('!')} ${names}: ${state}`;
+    return `${style.warning('!')} ${names}: ${condition}`;
   });
 }
