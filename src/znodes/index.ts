@@ -71,6 +71,7 @@ export {
 export { planRevert, type RevertPlan } from './transfer/revert-plan.js';
 export { ApplicationUndo } from './transfer/application-undo.js';
 export type { VersionReport, VersionResult } from './transfer/versions.js';
+export { isSameAcl } from './transfer/same-node.js';
 export { rehearse } from './transfer/rehearse.js';
 export { planUndelete, type DeletedRecord, type RecreatedNode, type UndeletePlan } from './transfer/undelete-plan.js';
 export { planLostWrites, type KeptNode, type LostWritesPlan, type Omissions } from './transfer/lost-writes-plan.js';

@@ -36,7 +36,13 @@ export function sourcesOf({ keys = {}, denied = [], services = {}, env = {} }: S
   const sorted = entries.sort(([a], [b]) => (a < b ? -1 : 1));
   const below = (root: string): string[] => denied.filter((path) => path === root || path.startsWith(`${root}/`));
   return {
-    configuration: { root: '/config', revision: 1, keys: new Map(sorted), denied: below('/config') },
+    configuration: {
+      root: '/config',
+      revision: 1,
+      keys: new Map(sorted),
+      collections: new Map(),
+      denied: below('/config'),
+    },
     services: new Map(instances),
     registry: { root: '/docker', denied: below('/docker') },
     env,

@@ -14,6 +14,7 @@ import {
   type KeyComparison,
   type Configuration,
   type ConfigurationFile,
+  type CollectionChange,
   type FileOptions,
   type KeyRange,
   type KeyChange,
@@ -41,6 +42,7 @@ export interface ChangeDocument {
 interface KeysPlan extends Pick<ChangePlan<ChangeDocument>, 'steps' | 'questions'> {
   readonly root: string;
   readonly changes: readonly KeyChange[];
+  readonly collections?: readonly CollectionChange[];
   /** Whether the user has already confirmed the change with a flag other than `--yes`. */
   readonly isConfirmed?: boolean;
 }
@@ -88,17 +90,26 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
    */
   protected async change(
     session: ZooKeeperSession,
-    { root, changes, steps = [], questions = [], isConfirmed = false }: KeysPlan,
+    { root, changes, collections, steps = [], questions = [], isConfirmed = false }: KeysPlan,
   ): Promise<ChangeDocument> {
     const options = { ...this.changeOptions, ...(isConfirmed && { yes: true }) };
     const { dryRun, yes } = options;
     const by = declareSelf(this.context.env).toString();
-    const preview = (): Promise<ChangeResult> => previewKeys(session, { root, changes });
-    const apply = (): Promise<ChangeResult> => changeKeys(session, { root, changes, by });
+    const preview = (): Promise<ChangeResult> => previewKeys(session, { root, changes, collections });
+    const apply = (): Promise<ChangeResult> => changeKeys(session, { root, changes, collections, by });
     // Validate the change first, so that the user is not asked to confirm a change that will be rejected. If there is
     // no prompt, the validation in `changeKeys` is early enough.
     if (questions.length > 0 && !yes && !dryRun) await preview();
-    const { changed, revision } = await executeChange({ steps, questions, preview, apply }, options);
+    const { changed, revision, untyped, typedCount } = await executeChange(
+      { steps, questions, preview, apply },
+      options,
+    );
+    if (typedCount !== undefined)
+      this.output.printInfo(`Stored the types of ${formatCount(typedCount, 'unchanged key')}`);
+    if (untyped)
+      this.output.printWarning(
+        `No permission to store the types of ${formatCount(untyped.length, 'key')}, such as "${untyped[0]}". That requires the permission to write them, and for the first type in a secret folder also the admin permission`,
+      );
     return { changed, version: revision, dryRun };
   }
 

@@ -1,5 +1,13 @@
 /** Prints the keys of `config export` and `config get APP`. */
-import { findSecrets, formatYaml, type Configuration } from '../../services/configuration/index.js';
+import {
+  findEmptyCollections,
+  findSecrets,
+  formatYaml,
+  type Configuration,
+  type CollectionType,
+  type ValueType,
+  type YamlValue,
+} from '../../services/configuration/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Output } from '../output/output.js';
 import { dataDocument } from '../render/znode/znode.js';
@@ -10,33 +18,42 @@ interface ExportedKey {
   readonly value: string | null;
   readonly base64: string | null;
   readonly secret: boolean;
+  /** Null if the key has no stored type, or is secret. */
+  readonly type: ValueType | null;
 }
 
 export interface ExportResult {
   readonly keys: readonly ExportedKey[];
+  /** The lists and empty objects, except secret ones that are empty. */
+  readonly collections: readonly { readonly key: string; readonly type: CollectionType }[];
   readonly version: number;
 }
 
 export interface ExportSource {
   readonly configuration: Configuration;
-  /** The keys whose values are concealed. */
+  /** The keys, empty lists and empty objects whose values are concealed. */
   readonly secrets: ReadonlySet<string>;
 }
 
 export async function concealSecrets(session: ZooKeeperSession, configuration: Configuration): Promise<ExportSource> {
-  const { root, keys: known } = configuration;
-  const secrets = await findSecrets(session, { root, keys: [...known.keys()], known });
+  const { root, keys: known, collections } = configuration;
+  const keys = [...known.keys(), ...findEmptyCollections(collections, known).keys()];
+  const secrets = await findSecrets(session, { root, keys, known });
   return { configuration, secrets };
 }
 
 /** Prints the keys as YAML, unless the output is JSON, and returns their document. */
 export async function exportKeys({ configuration, secrets }: ExportSource, output: Output): Promise<ExportResult> {
   const { keys, revision } = configuration;
-  const values = Array.from(keys.values(), ({ key, value }) => [key, secrets.has(key) ? null : value] as const);
-  if (!output.isJson) await output.writeFile(await formatYaml(new Map(values)));
-  const exported = values.map(([key, value]) => {
-    const { data, base64 } = value === null ? { data: null, base64: null } : dataDocument(value);
-    return { key, value: data, base64, secret: value === null };
+  const values = new Map<string, YamlValue>(keys);
+  for (const key of secrets) values.set(key, { value: null });
+  const collections = new Map([...configuration.collections].filter(([key]) => !secrets.has(key)));
+  if (!output.isJson) await output.writeFile(await formatYaml(values, { collections, isExport: true }));
+  const exported = Array.from(keys.values(), ({ key, value, type = null }): ExportedKey => {
+    if (secrets.has(key)) return { key, value: null, base64: null, secret: true, type: null };
+    const { data, base64 } = dataDocument(value);
+    return { key, value: data, base64, secret: false, type };
   });
-  return { keys: exported, version: revision };
+  const listed = Array.from(collections, ([key, type]) => ({ key, type }));
+  return { keys: exported, collections: listed, version: revision };
 }

@@ -10,8 +10,14 @@ import {
   showSecretsFlag,
   skipConditionalFlag,
 } from '../../cli/flags/config/keys.js';
-import { formatKeyCount } from '../../cli/render/config/configuration.js';
-import { changesOf, conditionsOf, isExtra, withLineOfKey } from '../../services/configuration/index.js';
+import { formatKeyCount, renderChangedKey } from '../../cli/render/config/configuration.js';
+import {
+  changesOf,
+  conditionsOf,
+  collectionChangesOf,
+  isExtra,
+  withLineOfKey,
+} from '../../services/configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatActions, pluralize } from '../../runtime/text/plural.js';
 
@@ -65,20 +71,23 @@ The top level of the file names the applications. For a file that has the keys o
         );
       // Omit the values for a large change. Nobody would read them, and finding out which are secret takes as long as
       // writing them all.
-      const isBrief = changes.length > MAX_PRINTED_VALUES;
-      const remove = changes.filter(({ value }) => value === null).length;
+      const isBrief = applied.length > MAX_PRINTED_VALUES;
+      const remove = applied.filter(({ kind }) => kind === 'extra').length;
       // Call `change` even if there are no differences. An interrupted run may have committed changes that are not yet
       // written to all znodes.
       const result = await this.change(session, {
         root,
         changes: [...changes, ...conditionsOf(comparison)],
+        collections: collectionChangesOf(comparison, { prune }),
         steps: await this.describeDifferences(session, applied, { ...flags, isBrief }),
         questions:
-          changes.length > 0 ? [{ text: `${formatActions({ set: changes.length - remove, remove }, 'key')}?` }] : [],
+          applied.length > 0 ? [{ text: `${formatActions({ set: applied.length - remove, remove }, 'key')}?` }] : [],
         isConfirmed: prune,
       }).catch((error: unknown) => {
         throw withLineOfKey(error, file);
       });
+      for (const changed of result.changed.filter(({ lostType }) => lostType !== undefined))
+        this.output.printWarning(renderChangedKey(changed, result.dryRun));
       this.output.summarize(summaryOf(result));
       return result;
     });

@@ -7,9 +7,13 @@ import { versionFlag } from '../../cli/flags/znode/znode.js';
 import { joinKey } from '../../cli/input/key-operands.js';
 import { formatKeyCount, renderChangedKey } from '../../cli/render/config/configuration.js';
 import {
+  appOf,
+  findEmptyCollections,
   isFolder,
   readConfiguration,
   selectKey,
+  type CollectionChange,
+  type Configuration,
   type ConfigurationKey,
   type KeyChange,
 } from '../../services/configuration/index.js';
@@ -87,23 +91,49 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
 
   async #removeKey(session: ZooKeeperSession, root: string, key: string, version?: number): Promise<RmResult> {
     const configuration = await readConfiguration(session, { root, prefix: key, signal: this.interruption() });
-    if (isFolder(configuration, key)) throw hasKeysBelowError(key, configuration.keys.size);
+    if (isFolder(configuration, key)) throw hasKeysBelowError(key, countKeys(configuration));
+    if (await this.#isEmptyCollection(session, configuration, key))
+      return this.#removeCollection(session, root, key, version);
     const found = selectKey(configuration, key);
     if (found.isEphemeral) this.output.printWarning(`"${key}" is an ephemeral znode of a live session`);
     const changes = [{ ...removalOf(found), expected: version ?? found.version }];
-    const result = await this.change(session, { root, changes });
+    const result = await this.change(session, { root, changes, collections: [collectionRemovalOf(key)] });
     this.output.summarize(renderChangedKey({ key, action: 'deleted' }, result.dryRun));
     return { ...result, ephemeral: found.isEphemeral ? 1 : 0 };
   }
 
+  /** Whether the name stands for `[]` or `{}`. That needs all keys, because the elements of a list are not below it. */
+  async #isEmptyCollection(session: ZooKeeperSession, found: Configuration, name: string): Promise<boolean> {
+    if (countKeys(found) + found.denied.length > 0 || name === appOf(name)) return false;
+    const range = { root: found.root, prefix: appOf(name), signal: this.interruption() };
+    const { collections, keys } = await readConfiguration(session, range);
+    return findEmptyCollections(collections, keys).has(name);
+  }
+
+  async #removeCollection(session: ZooKeeperSession, root: string, key: string, version?: number): Promise<RmResult> {
+    // It has no znode, and so no version that could match.
+    const changes = version === undefined ? [] : [{ key, value: null, expected: version }];
+    const result = await this.change(session, { root, changes, collections: [collectionRemovalOf(key, false)] });
+    this.output.summarize(renderChangedKey({ key, action: 'deleted' }, result.dryRun));
+    return { ...result, ephemeral: 0 };
+  }
+
   async #removeBelow(session: ZooKeeperSession, root: string, prefix: string): Promise<RmResult> {
-    const keys = await this.#readKeysBelow(session, root, prefix);
+    const configuration = await this.read(session, { root, prefix });
+    if (await this.#isEmptyCollection(session, configuration, prefix))
+      return this.#removeCollection(session, root, prefix);
+    checkHasKeys(configuration, prefix);
+    const keys = [...configuration.keys.values()];
+    const empty = findEmptyCollections(configuration.collections, configuration.keys);
     const ephemeral = keys.filter(({ isEphemeral }) => isEphemeral);
-    const description = `${formatKeyCount(keys.length)} below "${prefix}"`;
+    const description = `${formatKeyCount(keys.length + empty.size)} below "${prefix}"`;
     const subject = ephemeral.length === 0 ? description : `${description} (${ephemeral.length} ephemeral)`;
     const result = await this.change(session, {
       root,
       changes: keys.map(removalOf),
+      collections: [prefix, ...configuration.collections.keys()].map((key) =>
+        collectionRemovalOf(key, !empty.has(key)),
+      ),
       steps: ephemeral.map(({ key }) => `${key} is an ephemeral znode of a live session`),
       questions: [{ text: `Remove ${subject}?` }],
     });
@@ -121,23 +151,27 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
       `zkd did not remove ${formatKeyCount(keys.size)} that appeared while this command was running, such as "${first}"`,
     );
   }
-
-  async #readKeysBelow(session: ZooKeeperSession, root: string, prefix: string): Promise<ConfigurationKey[]> {
-    const { keys, denied } = await this.read(session, { root, prefix });
-    // Without permission to read the keys, it is unknown whether there are any.
-    if (keys.size === 0 && denied.length > 0) {
-      throw new ZkdError('denied', `No permission to read the keys below "${prefix}"`, {
-        suggestions: [aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH')],
-      });
-    }
-    if (keys.size === 0)
-      throw new ZkdError('not-found', `There are no keys below "${prefix}"`, {
-        suggestions: [cmd`zkd config ls`],
-        details: { reason: 'no-key', key: prefix },
-      });
-    return [...keys.values()];
-  }
 }
+
+/** Counts the keys, including empty lists and objects. */
+const countKeys = ({ keys, collections }: Configuration): number =>
+  keys.size + findEmptyCollections(collections, keys).size;
+
+function checkHasKeys(configuration: Configuration, prefix: string): void {
+  if (countKeys(configuration) > 0) return;
+  // Without permission to read the keys, it is unknown whether there are any.
+  if (configuration.denied.length > 0) {
+    throw new ZkdError('denied', `No permission to read the keys below "${prefix}"`, {
+      suggestions: [aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH')],
+    });
+  }
+  throw new ZkdError('not-found', `There are no keys below "${prefix}"`, {
+    suggestions: [cmd`zkd config ls`],
+    details: { reason: 'no-key', key: prefix },
+  });
+}
+
+const collectionRemovalOf = (key: string, isImplied = true): CollectionChange => ({ key, type: null, isImplied });
 
 function hasKeysBelowError(prefix: string, count: number): ZkdError {
   const message = `"${prefix}" has no value of its own, but ${formatKeyCount(count)} below it, which only --recursive removes`;

@@ -54,7 +54,7 @@ function inspect(text: string, options: ParseOptions): Findings {
   return findings;
 }
 
-function isJson(text: string): boolean {
+export function isJson(text: string): boolean {
   try {
     JSON.parse(text);
     return true;

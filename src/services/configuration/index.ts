@@ -38,6 +38,7 @@ export {
   changesOf,
   compareWithFile,
   conditionsOf,
+  collectionChangesOf,
   isExtra,
   prefixOf,
   withLineOfKey,
@@ -48,11 +49,11 @@ export type { KeyEvent } from './store/events.js';
 export { checkFile, runReloadCommand, sendReloadSignal, type FileCommand } from './files/file-commands.js';
 export { resolveOwner } from './files/file-owner.js';
 export { followConfiguration, followDespiteErrors, type FollowRequest } from './store/follow.js';
-export { formatYaml } from './formats/format-yaml.js';
+export { formatYaml, type YamlValue } from './formats/format-yaml.js';
 export { isFolder, selectKey } from './store/get-key.js';
 export { reconcileDeliveries, type ReconcileRequest } from './delivery/reconcile-deliveries.js';
 export { KEY_FORMATS } from './formats/key-formats.js';
-export { parseKey } from './store/keys.js';
+export { appOf, parseKey } from './store/keys.js';
 export { FILE_FORMATS, type ConfigurationFile } from './formats/configuration-file.js';
 export { parseFile, type FileOptions } from './formats/parse-file.js';
 export {
@@ -62,7 +63,8 @@ export {
   moveDeliveryRecords,
 } from './delivery/hand-over.js';
 export { isReloadDue, updateFile, previewFileUpdate, type OutputFile } from './files/update-file.js';
-export type { ChangedKey, KeyChange } from './store/plan.js';
+export type { ChangedKey, CollectionChange, KeyChange } from './store/plan.js';
+export { findEmptyCollections, typeWithValue, type CollectionType, type ValueType } from './store/types.js';
 export { previewKeys } from './store/preview.js';
 export { readConfiguration, type Configuration, type ConfigurationKey, type KeyRange } from './store/read.js';
 export { renderTemplate } from './templates/render-template.js';

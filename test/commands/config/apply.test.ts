@@ -22,7 +22,7 @@ describe('config apply', () => {
     const { exitCode, stdout, stderr } = await world.run('apply', ['-', '--yes'], { input });
     expect({ exitCode, stdout }).toEqual({
       exitCode: 0,
-      stdout: containing('~ shop/color  "blue" -> "green"\n+ shop/size  "3"\n2 keys changed, revision '),
+      stdout: containing('~ shop/color  "blue" -> "green"\n+ shop/size  3\n2 keys changed, revision '),
     });
     expect(stderr).toContain('1 key not in the file; use --prune to remove it');
     expect(await keysNow()).toMatchObject([
@@ -55,7 +55,7 @@ describe('config apply', () => {
       stdout: containing('+ spring/application.name'),
     });
     const { stdout, stderr } = await world.run('apply', ['-', '--yes', '--app', 'shop'], { input });
-    expect(stdout).toContain('+ shop/server.port  "8080"\n+ shop/spring.application.name  "shop"\n');
+    expect(stdout).toContain('+ shop/server.port  8080\n+ shop/spring.application.name  "shop"\n');
     expect(stderr).not.toContain('Warning');
   });
 

@@ -8,7 +8,7 @@ describe('config diff', () => {
     const input = 'shop:\n  color: green\n  size: 3\n';
     const { exitCode, stdout, stderr } = await world.run('diff', ['-'], { input });
     expect({ exitCode, stderr }).toEqual({ exitCode: 10, stderr: '' });
-    expect(stdout).toBe('~ shop/color  "blue" -> "green"\n- shop/db.url  "jdbc:shop"\n+ shop/size  "3"\n');
+    expect(stdout).toBe('~ shop/color  "blue" -> "green"\n- shop/db.url  "jdbc:shop"\n+ shop/size  3\n');
     expect((await world.json('diff', ['-'], { input })).document).toEqual({
       different: [
         { key: 'shop/color', kind: 'changed' },

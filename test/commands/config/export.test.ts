@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { addSecrets, ALICE, keysNow, useConfigFiles, world } from '../../support/fixtures/config-files.js';
+import { addSecrets, ALICE, useConfigFiles, world } from '../../support/fixtures/config-files.js';
 
 useConfigFiles();
 
@@ -28,9 +28,9 @@ describe('config export', () => {
       stdout: 'shop:\n  secret:\n    open: leaked\n    token: hidden\n',
     });
     const withSecrets = await world.run('export', [], ALICE);
-    const before = await keysNow();
+    const before = (await world.run('export', ['--show-secrets'], ALICE)).stdout;
     const { document } = await world.json('apply', ['-', '--prune'], { ...ALICE, input: withSecrets.stdout });
     expect(document).toMatchObject({ changed: [] });
-    expect(await keysNow()).toEqual(before);
+    expect((await world.run('export', ['--show-secrets'], ALICE)).stdout).toBe(before);
   });
 });

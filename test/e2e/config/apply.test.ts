@@ -186,6 +186,22 @@ describe('a value', () => {
     expect(await readFile(join(folder, 'big.yaml'), 'utf8')).toContain('!!binary');
   });
 
+  it('keeps its type below a chroot and a secret folder, until another client creates it again', async () => {
+    await succeed(
+      ['znode', 'create', '/jail/config/typed/secret', '--parents', '--acl', 'auth::cdrwa'],
+      connectOptions,
+    );
+    await succeed(['znode', 'acl', 'set', '/jail', 'world:anyone:cdrwa'], connectOptions);
+    const jailed = { env: { ...connectOptions.env, ZKD_CONNECT: `${cluster.connect}/jail` } };
+    const exported = async (): Promise<string> => (await zkd(['config', 'export', '--show-secrets'], jailed)).stdout;
+    await succeed(['config', 'apply', '-', '--yes'], { ...jailed, input: 'typed: {a: [1], secret: {pin: "2"}}' });
+    await succeed(['config', 'apply', '-', '--yes'], { ...jailed, input: 'typed: {a: [1], secret: {pin: 2}}' });
+    expect(await exported()).toMatch(/^typed:\n {2}a:\n {4}- 1\n {2}secret:\n {4}pin: 2$/m);
+    await session.delete('/jail/config/typed/a[0]');
+    await session.create('/jail/config/typed/a[0]', Buffer.from('3'));
+    expect(await exported()).toContain('- "3" # zkd: untyped');
+  });
+
   it('cannot be changed with --version after another client has changed it', async () => {
     await succeed(['config', 'set', 'race/color', 'blue'], connectOptions);
     await succeed(['config', 'set', 'race/color', 'green', '--version', '0'], connectOptions);

@@ -42,6 +42,7 @@ const GROUPS = {
   ],
   curator: ['clients in Java', 'a JDK, and Curator from apt', `${isInstalled('curator')} && command -v javac`],
   kazoo: ['clients in Python', 'python3, and kazoo from apt', `${isInstalled('kazoo')} && command -v python3`],
+  pyyaml: ['types in YAML and JSON', 'python3 with PyYAML', 'python3 -c "import yaml"'],
   kerberos: [
     'logins with Kerberos and the files of Java clients',
     "MIT Kerberos from apt, the system's GSSAPI library, and keytool",

@@ -94,7 +94,7 @@ describe('a configuration', () => {
 
   it('can be applied after an export of both characters', async () => {
     const value = 'x\0\ny\\\uFFFD\n';
-    expect(await valueOf('a.yaml', await formatYaml(new Map([['a', Buffer.from(value)]])))).toBe(value);
+    expect(await valueOf('a.yaml', await formatYaml(new Map([['a', { value: Buffer.from(value) }]])))).toBe(value);
   });
 
   it('is rejected if its JSON is nested too deeply to locate an error', async () => {

@@ -54,13 +54,13 @@ describe('the state of a configuration', () => {
     server.put(STATE, { data: JSON.stringify({ ...json(server.text(STATE)), lease: { by: 'newer' } }) });
     await change({ 'app/a': '2' });
     await change({ 'app/b': 'b'.repeat(600_000), 'app/c': 'c'.repeat(600_000) });
-    expect(json(server.text(STATE))).toMatchObject({ version: 1, revision: 3, pending: null, lease: { by: 'newer' } });
+    expect(json(server.text(STATE))).toMatchObject({ version: 2, revision: 3, pending: null, lease: { by: 'newer' } });
   });
 
   it('is rejected in a later version by readers and writers, and nothing is changed', async () => {
     const { session, change, server } = await createConfigurationWorld();
     await change({ 'app/a': '1' });
-    const newer = JSON.stringify({ ...json(server.text(STATE)), version: 2 });
+    const newer = JSON.stringify({ ...json(server.text(STATE)), version: 3 });
     server.put(STATE, { data: newer });
     for (const work of [() => changeText(session, { 'app/a': '2' }), () => readText(session)]) {
       const failure = await failureOf(work);

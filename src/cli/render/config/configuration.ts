@@ -1,5 +1,12 @@
 /** Formats configuration for people: keys, differences and changes. Secret values are not shown. */
-import type { ChangedKey, ConfigurationKey, KeyDifference, KeyEvent } from '../../../services/configuration/index.js';
+import {
+  typeWithValue,
+  type ChangedKey,
+  type ConfigurationKey,
+  type KeyDifference,
+  type KeyEvent,
+  type ValueType,
+} from '../../../services/configuration/index.js';
 import type { Style } from '../../terminal/style.js';
 import type { ListView } from '../common/list.js';
 import { isPrintable } from '../znode/znode.js';
@@ -28,25 +35,49 @@ export function renderKey({ key, kind }: KeyDifference, style: Style): string {
 
 /** Formats one line of a diff like {@link renderKey}, followed by the values. */
 export function renderDifference(difference: KeyDifference, isSecret: boolean, style: Style): string {
-  const { kind, before, after } = difference;
+  const { kind, before, after, collection } = difference;
   const name = renderKey(difference, style);
   if (isSecret) return `${name}  ${style.faint('secret')}`;
-  if (kind === 'changed') return `${name}  ${formatChange(before?.value ?? Buffer.alloc(0), after ?? Buffer.alloc(0))}`;
-  const value = kind === 'missing' ? after : (before?.value ?? null);
-  return `${name}  ${style.faint(formatValue(value))}`;
+  if (collection) {
+    const sides = [collection.before, collection.type].flatMap((type) => (type ? EMPTY_COLLECTIONS[type] : []));
+    return `${name}  ${style.faint(sides.join(' -> '))}`;
+  }
+  if (before && after) return `${name}  ${formatTypedChange(before, after, difference.type)}`;
+  const value =
+    kind === 'missing' ? formatValue(after, difference.type) : formatValue(before?.value ?? null, before?.type);
+  return `${name}  ${style.faint(value)}`;
+}
+
+const EMPTY_COLLECTIONS = { list: '[]', object: '{}' } as const;
+
+const isLiteral = (type: ValueType | null | undefined): boolean => (type ?? 'string') !== 'string';
+
+/** Formats a changed key. If the file states no type, the key keeps its own as long as the value fits. */
+function formatTypedChange(before: ConfigurationKey, after: Buffer, stated: KeyDifference['type']): string {
+  const type = stated === undefined && before.type ? typeWithValue(before.type, after) : stated;
+  if (isLiteral(before.type) || isLiteral(type))
+    return `${formatValue(before.value, before.type)} -> ${formatValue(after, type)}`;
+  if (!before.value.equals(after)) return formatChange(before.value, after);
+  return `${formatValue(after)}  (${before.type ?? 'untyped'} -> ${type ?? 'untyped'})`;
 }
 
 export const formatKeyCount = (count: number): string => formatCount(count, 'key');
 
 /** Formats what has happened to a key, or what would happen. */
-export const renderChangedKey = ({ key, action }: ChangedKey, isDryRun: boolean): string =>
-  `${key}: ${isDryRun ? 'would be ' : ''}${action}`;
+export function renderChangedKey({ key, action, lostType }: ChangedKey, isDryRun: boolean): string {
+  const line = `${key}: ${isDryRun ? 'would be ' : ''}${action}`;
+  if (lostType === undefined) return line;
+  return `${line} to a string, because the value does not fit the type ${lostType}`;
+}
 
 const MAX_VALUE_LENGTH = 60;
 
 /** Formats a value: a short text in full, and a long one as its start and its length. */
-function formatValue(value: Buffer | null): string {
+function formatValue(value: Buffer | null, type?: ValueType | null): string {
   if (value === null) return 'secret';
+  if (type === 'null') return 'null';
+  if (isLiteral(type) && value.length <= MAX_VALUE_LENGTH) return value.toString();
+  if (isLiteral(type)) return `${value.toString('utf8', 0, MAX_VALUE_LENGTH)}... ${value.length} bytes`;
   if (!isPrintable(value)) return `${formatCount(value.length, 'byte')}, not text`;
   const text = value.toString();
   return text.length <= MAX_VALUE_LENGTH

@@ -2,30 +2,38 @@
 import { hasReason, ZkdError } from '../../../errors.js';
 import { NO_SPACE_AFTER_COLON, invalidFileError } from '../../../runtime/text/yaml-problems.js';
 import { parentPath } from '../../../zookeeper/index.js';
-import { isBelow, keyOfPath } from '../store/keys.js';
-import type { KeyChange } from '../store/plan.js';
+import { appOf, isBelow, keyOfPath } from '../store/keys.js';
+import type { CollectionChange, KeyChange } from '../store/plan.js';
 import type { Configuration, ConfigurationKey } from '../store/read.js';
 import { aboutCredentials, cmd } from '../../../runtime/text/suggestion.js';
-import { appOf, type ConfigurationFile, type FileValue } from './configuration-file.js';
+import type { ConfigurationFile, FileValue, StatedType } from './configuration-file.js';
+import { compareCollections, isInReplacedElement, type CollectionDifference } from './collection-differences.js';
+import { differsWithoutType } from './format-yaml.js';
 import { mayBeIntended } from './missing-spaces.js';
 import { compare } from '../../../runtime/compare.js';
 
-/** `missing`: only the file has the key; `extra`: only ZooKeeper has it; `changed`: the values differ. */
+/** `missing`: only the file has the key; `extra`: only ZooKeeper has it; `changed`: the values or types differ. */
 export interface KeyDifference {
   readonly key: string;
   readonly kind: 'missing' | 'extra' | 'changed';
   /** The key in ZooKeeper; null if it is missing. */
   readonly before: ConfigurationKey | null;
-  /** Whether the key is past the end of a list in the file. Applying the file removes such a key. */
-  readonly isBeyondList: boolean;
+  /** Whether the file replaces the list or the value that has this key. Applying the file removes such a key. */
+  readonly isReplaced: boolean;
   /** The value in the file; null if the file does not have the key or marks it as `!secret`. */
   readonly after: FileValue;
+  /** The type in the file, if it states one. */
+  readonly type?: StatedType;
+  /** Set if the key is a list or an empty object, which has no value. */
+  readonly collection?: CollectionDifference;
 }
 
-export interface KeyComparison extends Pick<ConfigurationFile, 'ambiguities'> {
+export interface KeyComparison extends Pick<ConfigurationFile, 'ambiguities' | 'types'> {
   /** The differences, sorted by key. */
   readonly differences: readonly KeyDifference[];
-  /** Keys that need no change. */
+  /** The differences of lists and empty objects, including those that `differences` only implies. */
+  readonly collections: readonly CollectionDifference[];
+  /** Keys that a program would get unchanged. */
   readonly unchanged: readonly ConfigurationKey[];
   /**
    * Ephemeral keys and their parents that the file lacks. They are not differences, because live sessions need them.
@@ -50,10 +58,9 @@ export function prefixOf(apps: ReadonlySet<string>): string | undefined {
  * Compares the stored keys with a file, ignoring applications that are not in the file. An existing key counts as
  * unchanged if the file marks it as `!secret`.
  */
-export function compareWithFile(
-  { root, keys, denied }: Configuration,
-  { apps, values, lists, ambiguities }: ConfigurationFile,
-): KeyComparison {
+export function compareWithFile(configuration: Configuration, file: ConfigurationFile): KeyComparison {
+  const { root, keys, denied } = configuration;
+  const { apps, values, types, ambiguities } = file;
   const differences: KeyDifference[] = [];
   const unchanged: ConfigurationKey[] = [];
   const unreadable: string[] = [];
@@ -61,22 +68,29 @@ export function compareWithFile(
   const unreadableNodes = denied
     .map((path) => ({ path, name: keyOfPath(root, path) ?? '' }))
     .filter(({ name }) => apps.has(appOf(name)));
+  const isUnreadable = (key: string): boolean => unreadableNodes.some(({ name }) => isBelow(name, key));
   for (const [key, after] of values) {
     const before = keys.get(key) ?? null;
-    if (before && (after === null || before.value.equals(after))) unchanged.push(before);
-    else if (before) differences.push({ key, kind: 'changed', before, after, isBeyondList: false });
-    else if (!unreadableNodes.some(({ name }) => isBelow(name, key)))
-      differences.push({ key, kind: 'missing', before, after, isBeyondList: false });
+    const type = types.get(key);
+    if (!before && after === null && configuration.collections.has(key)) continue;
+    if (before && (after === null || isSameValue(before, after, type))) unchanged.push(before);
+    else if (before) differences.push({ key, kind: 'changed', before, after, type, isReplaced: false });
+    else if (!isUnreadable(key)) differences.push({ key, kind: 'missing', before, after, type, isReplaced: false });
     else if (after !== null) unreadable.push(key);
   }
   const inUse = ephemeralPaths(keys.values());
   for (const [key, before] of keys) {
     if (values.has(key) || !apps.has(appOf(key))) continue;
     if (inUse.has(before.path)) ephemeral.push(key);
-    else differences.push({ key, kind: 'extra', before, after: null, isBeyondList: isBeyondList(key, lists) });
+    else differences.push({ key, kind: 'extra', before, after: null, isReplaced: isInReplacedElement(key, file) });
   }
+  const differentKeys = differences.map(({ key }) => key);
+  const collections = compareCollections(configuration, file, { differentKeys, isUnreadable });
+  for (const collection of collections) if (!collection.isImplied) differences.push(differenceOf(collection));
   return {
     differences: differences.sort((a, b) => compare(a.key, b.key)),
+    collections,
+    types,
     unchanged,
     ephemeral,
     unreadable,
@@ -85,12 +99,18 @@ export function compareWithFile(
   };
 }
 
-/** Whether the key belongs to a list element whose index is past the end of that list in the file. */
-function isBeyondList(key: string, lists: ConfigurationFile['lists']): boolean {
-  return Array.from(key.matchAll(/\[(\d+)\]/g)).some(({ 1: position, index }) => {
-    const length = lists.get(key.slice(0, index));
-    return length !== undefined && Number(position) >= length;
-  });
+/** Whether a program gets the same from both. Most values are delivered as strings even without a type. */
+function isSameValue({ value, type }: ConfigurationKey, after: Buffer, stated: StatedType | undefined): boolean {
+  if (!value.equals(after)) return false;
+  if (stated === undefined || stated === (type ?? null)) return true;
+  return (type ?? 'string') === (stated ?? 'string') && !differsWithoutType(value);
+}
+
+function differenceOf(collection: CollectionDifference): KeyDifference {
+  const { key, type, before } = collection;
+  const common = { key, before: null, after: null, collection };
+  if (type === null) return { ...common, kind: 'extra', isReplaced: !collection.isExtra };
+  return { ...common, kind: before === null ? 'missing' : 'changed', isReplaced: false };
 }
 
 /** Returns the paths of the ephemeral keys and of all their parents. */
@@ -105,14 +125,15 @@ function ephemeralPaths(keys: Iterable<ConfigurationKey>): Set<string> {
 
 /**
  * Returns the changes that apply the file to ZooKeeper. Each requires that the key still has the version that was read.
- * Keys that only ZooKeeper has are deleted only with `prune`, except for elements of lists that are shorter in the
- * file. Throws `usage` if the file marks a key as `!secret` that ZooKeeper does not have, or if a missing space might
- * cause a key to be deleted. Throws `denied` if one of the file's keys is not readable.
+ * Keys that only ZooKeeper has are deleted only with `prune`, except for list elements that the file replaces. Throws
+ * `usage` if the file marks a key as `!secret` that ZooKeeper does not have, or if a missing space might cause a key to
+ * be deleted. Throws `denied` if one of the file's keys is not readable.
  */
 export function changesOf(
-  { differences, unreadable, ambiguities }: KeyComparison,
+  { differences: allDifferences, unreadable, ambiguities }: KeyComparison,
   { prune }: { readonly prune: boolean },
 ): KeyChange[] {
+  const differences = allDifferences.filter(({ collection }) => !collection);
   if (unreadable.length > 0) {
     throw new ZkdError('denied', `Nothing was changed: no permission to read ${unreadable.join(', ')}`, {
       suggestions: [aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH')],
@@ -136,20 +157,29 @@ export function changesOf(
     return lost ? [`line ${ambiguity.line}: ${NO_SPACE_AFTER_COLON}; otherwise "${lost.key}" would be removed`] : [];
   });
   if (problems.length > 0) throw invalidFileError('The file', problems);
-  return applied.map(({ key, before, after }) => ({
+  return applied.map(({ key, before, after, type }) => ({
     key,
     value: after,
+    type,
     expected: before?.version ?? null,
     identity: before?.identity,
   }));
 }
 
+/** Returns the changes of lists and empty objects that apply the file. */
+export const collectionChangesOf = (
+  { collections }: KeyComparison,
+  { prune }: { readonly prune: boolean },
+): CollectionChange[] => collections.filter((collection) => prune || !collection.isExtra);
+
 /**
- * Returns changes for the unchanged keys of the file. They write nothing, but require that these keys still have the
- * versions that were read.
+ * Returns changes for the unchanged keys of the file. They write no value, but require that these keys still have the
+ * versions that were read. They store a type that makes no difference until the value changes.
  */
-export const conditionsOf = ({ unchanged }: KeyComparison): KeyChange[] =>
-  unchanged.map(({ key, value, version, identity }) => ({ key, value, expected: version, identity }));
+export const conditionsOf = ({ unchanged, types }: KeyComparison): KeyChange[] =>
+  unchanged.map(({ key, value, version, identity }) => {
+    return { key, value, expected: version, identity, type: types.get(key), isImplied: true };
+  });
 
 /** Adds the line in the file to the error about an empty key that has keys below it. Returns other errors unchanged. */
 export function withLineOfKey(error: unknown, { origins }: ConfigurationFile): unknown {
@@ -161,4 +191,4 @@ export function withLineOfKey(error: unknown, { origins }: ConfigurationFile): u
 }
 
 /** Whether only ZooKeeper has the key, and applying the file deletes it only with `--prune`. */
-export const isExtra = (difference: KeyDifference): boolean => difference.kind === 'extra' && !difference.isBeyondList;
+export const isExtra = (difference: KeyDifference): boolean => difference.kind === 'extra' && !difference.isReplaced;

@@ -1,56 +1,91 @@
-/** Formats a configuration as a YAML file for `config apply`. The YAML library is loaded on first use. */
+/** Formats keys as a YAML file, for a program or for `config apply`. The YAML library is loaded on first use. */
 import { isUtf8 } from 'node:buffer';
+import type * as Yaml from 'yaml';
 import { escapeReplacementCharacters } from '../../../runtime/text/encoding-problems.js';
-import { partsOf } from '../store/keys.js';
+import type { Collections, ValueType } from '../store/types.js';
 import type { FileValue } from './configuration-file.js';
+import { buildDocument, type DocumentNode } from './key-document.js';
 import { COLON_IN_NAME } from './missing-spaces.js';
 import { SECRET_TAG } from './parse-yaml.js';
+import { FLOAT_TAG, hasRedundantZeros, UNTYPED_COMMENT } from './yaml-scalars.js';
 
-interface Branch {
-  value?: FileValue;
-  readonly children: Map<string, Branch>;
+export interface YamlValue {
+  /** Null becomes `!secret`. */
+  readonly value: FileValue;
+  readonly type?: ValueType;
 }
 
-/**
- * Formats values so that {@link parseYaml} reads the same ones. Keeps the order of the keys; null becomes `!secret`.
- */
-export async function formatYaml(values: ReadonlyMap<string, FileValue>): Promise<string> {
-  const { Document, Scalar } = await import('yaml');
-  const quoted = (text: string): unknown => Object.assign(new Scalar(text), { type: Scalar.QUOTE_DOUBLE });
-  // Without quotes, a name such as `a:{b` would be read as a key and a value with a missing space after the colon.
-  const nameOf = (name: string): unknown => (COLON_IN_NAME.test(name) ? quoted(name) : name);
-  // Other parsers reject a plain `=`, which YAML 1.1 reserves, and tabs outside of quotes.
-  const scalarOf = (value: FileValue): unknown => {
-    if (value === null) return Object.assign(new Scalar(''), { tag: SECRET_TAG, type: Scalar.QUOTE_DOUBLE });
-    const plain = toYamlValue(value);
-    if (typeof plain === 'string' && plain.includes('\uFFFD')) return quoted(plain);
-    if (plain === '=' || (typeof plain === 'string' && /^[^\n\t]*\t[^\n]*$/.test(plain))) return quoted(plain);
-    if (typeof plain !== 'string' || !plain.includes('\n')) return plain;
-    return Object.assign(new Scalar(plain), {
-      type: NEEDS_QUOTES.test(plain) ? Scalar.QUOTE_DOUBLE : Scalar.BLOCK_LITERAL,
-    });
-  };
-  // A key cannot be both a value and a mapping, so its children are then written next to it: `db` and `db.url`.
-  const entries = ({ children }: Branch, prefix = ''): [unknown, unknown][] =>
-    Array.from(children).flatMap(([name, branch]) => {
-      const fullName = `${prefix}${name}`;
-      if (branch.value === undefined) return [[nameOf(fullName), new Map(entries(branch))]];
-      return [[nameOf(fullName), scalarOf(branch.value)], ...entries(branch, `${fullName}.`)];
-    });
-  const document = new Document(new Map(entries(buildTree(values))), { compat: 'yaml-1.1', customTags: ['binary'] });
-  return escapeReplacementCharacters(document.toString({ lineWidth: 0 }));
+export interface YamlOptions {
+  readonly collections?: Collections;
+  /** Whether {@link parseYaml} must read the same bytes and types from the file. */
+  readonly isExport?: boolean;
 }
 
-function buildTree(values: ReadonlyMap<string, FileValue>): Branch {
-  const root: Branch = { children: new Map() };
-  for (const [key, value] of values) {
-    let branch = root;
-    for (const name of partsOf(key)) {
-      branch = branch.children.getOrInsertComputed(name, () => ({ children: new Map() }));
-    }
-    branch.value = value;
+/** Formats sorted keys so that readers of YAML 1.1 and 1.2 get the same data. */
+export async function formatYaml(
+  values: ReadonlyMap<string, YamlValue>,
+  { collections = new Map(), isExport = false }: YamlOptions = {},
+): Promise<string> {
+  const yaml = await import('yaml');
+  const content = new YamlBuilder(yaml, isExport).build(buildDocument(values, collections));
+  const document = new yaml.Document(content, { compat: 'yaml-1.1', customTags: ['binary', NUMBER_TAG] });
+  const text = document.toString({ lineWidth: 0 });
+  // These characters occur only in double quotes, where the library does not escape all of them.
+  return escapeReplacementCharacters(text.replace(new RegExp(UNSAFE_CHARACTER, 'g'), escapeCharacter));
+}
+
+/** Whether the YAML for a value without a type differs from that for the same value as a string. */
+export const differsWithoutType = (value: Buffer): boolean =>
+  isUtf8(value) && typeof toUntypedValue(value) !== 'string';
+
+class YamlBuilder {
+  readonly #yaml: typeof Yaml;
+  readonly #isExport: boolean;
+
+  constructor(yaml: typeof Yaml, isExport: boolean) {
+    this.#yaml = yaml;
+    this.#isExport = isExport;
   }
-  return root;
+
+  build(node: DocumentNode<YamlValue>): unknown {
+    if (node.kind === 'value') return this.#scalarOf(node.value);
+    if (node.kind === 'list') return node.elements.map((element) => this.build(element));
+    return new Map(node.fields.map((field) => [this.#nameOf(field.name), this.build(field.node)]));
+  }
+
+  /** Without quotes, a name such as `a:{b` would be read as a key and a value with a missing space after the colon. */
+  #nameOf(name: string): unknown {
+    return COLON_IN_NAME.test(name) || name === '=' || UNSAFE_CHARACTER.test(name) ? this.#quote(name) : name;
+  }
+
+  #scalarOf({ value, type }: YamlValue): unknown {
+    if (value === null) return Object.assign(this.#quote(''), { tag: SECRET_TAG });
+    if (type === 'null') return null;
+    if (type === 'boolean') return value.toString() === 'true';
+    if (type === 'number')
+      return new NumberText(this.#isExport ? toExported(value.toString()) : toPortable(value.toString()));
+    if (type === 'string' && isUtf8(value)) return this.#stringOf(value.toString());
+    const untyped = toUntypedValue(value);
+    if (typeof untyped === 'string') return this.#stringOf(untyped);
+    if (!this.#isExport || Buffer.isBuffer(untyped)) return untyped;
+    return Object.assign(this.#quote(String(untyped)), { comment: ` ${UNTYPED_COMMENT}` });
+  }
+
+  #stringOf(text: string): unknown {
+    const { Scalar } = this.#yaml;
+    if (text.includes('\uFFFD') || UNSAFE_CHARACTER.test(text)) return this.#quote(text);
+    // Other parsers reject a plain `=`, which YAML 1.1 reserves, and tabs outside of quotes.
+    if (text === '=' || /^[^\n\t]*\t[^\n]*$/.test(text)) return this.#quote(text);
+    if (!text.includes('\n')) return text;
+    return Object.assign(new Scalar(text), {
+      type: NEEDS_QUOTES.test(text) ? Scalar.QUOTE_DOUBLE : Scalar.BLOCK_LITERAL,
+    });
+  }
+
+  #quote(text: string): Yaml.Scalar {
+    const { Scalar } = this.#yaml;
+    return Object.assign(new Scalar(text), { type: Scalar.QUOTE_DOUBLE });
+  }
 }
 
 /**
@@ -59,12 +94,45 @@ function buildTree(values: ReadonlyMap<string, FileValue>): Branch {
  */
 const NEEDS_QUOTES = /^\s|[ \t]\n|[ \t]$|\n\n$|\r/;
 
-/** Converts a value for YAML. It becomes a number or boolean only if every parser returns the same text for it. */
-function toYamlValue(value: Buffer): unknown {
-  // Some characters cannot be written in YAML so that all readers accept them. Values with these are written as bytes.
+/** Matches a character that some readers reject or change unless it is escaped. */
+const UNSAFE_CHARACTER = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/;
+
+const escapeCharacter = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+
+/** Converts a value without a type. It is a number or boolean only if every parser returns the same text for it. */
+function toUntypedValue(value: Buffer): Buffer | string | number | boolean {
   if (!isUtf8(value)) return value;
   const text = value.toString();
-  if (/[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/.test(text)) return value;
+  if (UNSAFE_CHARACTER.test(text)) return value;
   if (text === 'true' || text === 'false') return text === 'true';
   return /^(0|-?[1-9]\d{0,14})$/.test(text) ? Number(text) : text;
 }
+
+/** A number that is written as this text, so that it keeps all of its digits. */
+class NumberText {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
+const NUMBER_TAG: Yaml.ScalarTag = {
+  tag: FLOAT_TAG,
+  default: true,
+  identify: (value) => value instanceof NumberText,
+  resolve: (text) => new NumberText(text),
+  stringify: ({ value }) => (value as NumberText).text,
+};
+
+/** YAML 1.1 reads an exponent only with a sign, and only after a decimal point. */
+function toPortable(number: string): string {
+  const [mantissa = '', exponent] = number.split(/e/i);
+  if (exponent === undefined) return number;
+  const fraction = mantissa.includes('.') ? '' : '.0';
+  const sign = /^[+-]/.test(exponent) ? '' : '+';
+  return `${mantissa}${fraction}e${sign}${exponent}`;
+}
+
+const toExported = (number: string): string =>
+  hasRedundantZeros(number) || toPortable(number) !== number ? `!!float ${number}` : number;

@@ -1,12 +1,13 @@
 /** Formats the keys below a prefix as a file for other programs. */
 import { ZkdError } from '../../../errors.js';
-import { escapeReplacementCharacters } from '../../../runtime/text/encoding-problems.js';
 import { bytesOf, isPlainText, textOf } from './bytes-as-text.js';
-import { partsOf, type Prefixes } from '../store/keys.js';
+import type { Prefixes } from '../store/keys.js';
 import type { Configuration } from '../store/read.js';
+import { findLiteralType } from '../store/types.js';
 import { variablesOf } from './variables.js';
+import { formatJson } from './format-json.js';
 import { formatYaml } from './format-yaml.js';
-import { mergePrefixes } from './merge-prefixes.js';
+import { mergePrefixes, type NamedKey } from './merge-prefixes.js';
 
 export const KEY_FORMATS = ['dotenv', 'json', 'yaml', 'properties'] as const;
 export type KeyFormat = (typeof KEY_FORMATS)[number];
@@ -17,17 +18,18 @@ export interface KeysRequest {
 }
 
 /**
- * Formats the keys, each with its name relative to the prefix. `dotenv` can be read by a shell, `json` contains only
- * strings, and `properties` follows Java's format. Rejects with `not-found` if there are no keys, with `denied` if one
- * is not readable, with `conflict` if two keys get the same name, and with `usage` for a value that the format cannot
- * represent. The error names the key.
+ * Formats the keys, each with its name relative to the prefix. `dotenv` can be read by a shell, `json` and `yaml` have
+ * the stored types, and `properties` follows Java's format. Rejects with `not-found` if there are no keys, with
+ * `denied` if one is not readable, with `conflict` if two keys get the same name, and with `usage` for a value that the
+ * format cannot represent. The error names the key.
  */
 export async function formatKeys(configuration: Configuration, { prefix, format }: KeysRequest): Promise<Buffer> {
   if (format === 'dotenv') {
     const variables = variablesOf(configuration, { prefix, upcase: true });
     return joinLines([...variables].map(([name, value]) => `${name}=${quoteForShell(textOf(value))}`));
   }
-  const named = mergePrefixes(configuration, prefix);
+  const merged = mergePrefixes(configuration, prefix);
+  const named = merged.keys;
   const ambiguous = named.find(
     (own) => own.key === own.prefix && named.some((other) => other !== own && other.name === own.name),
   );
@@ -35,11 +37,16 @@ export async function formatKeys(configuration: Configuration, { prefix, format 
     throw new ZkdError('conflict', `"${ambiguous.key}" and a key below it would both be named "${ambiguous.name}"`, {
       details: { prefix: ambiguous.prefix },
     });
-  if (format === 'yaml') return Buffer.from(await formatYaml(new Map(named.map(({ name, value }) => [name, value]))));
-  const texts = new Map(named.map(({ name, value, key }) => [name, plainTextOf(key, value, format)]));
-  if (format === 'json') return joinLines([escapeReplacementCharacters(JSON.stringify(nestKeys(texts), null, 2))]);
+  if (format !== 'properties') named.forEach(checkTypesReadable);
+  const collections = new Map(merged.collections.map(({ name, type }) => [name, type]));
+  if (format === 'yaml')
+    return Buffer.from(await formatYaml(new Map(named.map((key) => [key.name, key])), { collections }));
+  const texts = new Map(
+    named.map(({ name, value, key, type }) => [name, { text: plainTextOf(key, value, format), type }]),
+  );
+  if (format === 'json') return joinLines([formatJson(texts, collections)]);
   return joinLines(
-    [...texts].map(([name, text]) => `${escapeProperty(name, /[ =:#!]/g)}=${escapeProperty(text, /^ /g)}`),
+    [...texts].map(([name, { text }]) => `${escapeProperty(name, /[ =:#!]/g)}=${escapeProperty(text, /^ /g)}`),
   );
 }
 
@@ -64,31 +71,17 @@ function quoteForShell(text: string): string {
   return needsDoubleQuotes ? `"${text.replace(/[\\"$`]/g, '\\$&')}"` : `'${text}'`;
 }
 
-/**
- * Converts keys to nested objects. A key cannot be both a value and an object, so its children are then written next to
- * it: `db` and `db.url`. The value is always seen first, because the keys are sorted.
- */
-function nestKeys(texts: ReadonlyMap<string, string>): object {
-  type Folder = { [name: string]: string | Folder };
-  const createFolder = (): Folder => Object.create(null) as Folder;
-  const root = createFolder();
-  for (const [name, text] of texts) {
-    const parts = partsOf(name);
-    let folder = root;
-    let namePrefix = '';
-    for (const part of parts.slice(0, -1)) {
-      const field = `${namePrefix}${part}`;
-      const next = folder[field] ?? createFolder();
-      folder[field] = next;
-      if (typeof next === 'string') namePrefix = `${field}.`;
-      else {
-        folder = next;
-        namePrefix = '';
-      }
-    }
-    folder[`${namePrefix}${parts.at(-1) ?? ''}`] = text;
-  }
-  return root;
+/** Throws `denied` if a key might be a number, a boolean, null or in a list, and its types are not readable. */
+function checkTypesReadable({ key, value, deniedTypes: path }: NamedKey): void {
+  if (path === undefined || (findLiteralType(value.toString()) === undefined && !/\[\d+\]/.test(key))) return;
+  throw new ZkdError(
+    'denied',
+    `No permission to read the type of "${key}", whose ACL has changed since it was applied`,
+    {
+      details: { reason: 'no-auth', key, path },
+      suggestions: [`Apply the key's file again, or give "${path}" the ACL of the key`],
+    },
+  );
 }
 
 const NAMED_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t', '\f': '\\f' };

@@ -3,42 +3,70 @@ import { ZkdError } from '../../../errors.js';
 import { compare } from '../../../runtime/compare.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { isBelow, listPrefixes, partsOf, type Prefixes } from '../store/keys.js';
-import type { Configuration } from '../store/read.js';
+import type { Configuration, ConfigurationKey } from '../store/read.js';
+import type { CollectionType } from '../store/types.js';
 
-interface NamedKey {
+interface Named {
   readonly name: string;
-  readonly key: string;
+}
+
+export interface NamedKey extends Named, Pick<ConfigurationKey, 'key' | 'value' | 'type' | 'deniedTypes'> {
   readonly prefix: string;
-  readonly value: Buffer;
+}
+
+interface NamedCollection extends Named {
+  readonly type: CollectionType;
+}
+
+interface Layer {
+  readonly keys: readonly NamedKey[];
+  readonly collections: readonly NamedCollection[];
 }
 
 /**
- * Returns the keys below the prefixes. A key of a later prefix replaces one with the same name, and a list replaces the
- * whole list, as in Spring. `normalize` converts a name to the form in which it is compared. Throws `denied` if a key
- * is not readable, and `not-found` if a prefix has no keys.
+ * Returns the keys and collections below the prefixes. A key of a later prefix replaces one with the same name, and a
+ * list replaces the whole list, as in Spring. `normalize` converts a name to the form in which it is compared. Throws
+ * `denied` if a key is not readable, and `not-found` if a prefix has no keys.
  */
 export function mergePrefixes(
   configuration: Configuration,
   prefixes: Prefixes,
   normalize = (name: string): string => name,
-): NamedKey[] {
+): Layer {
   const [path] = configuration.denied;
   if (path !== undefined) throw new ZkdError('denied', `No permission to read "${path}"`, { details: { path } });
-  const settingOf = ({ name }: NamedKey): string => normalize(name.replace(/\[\d+\].*/, ''));
-  const [first = [], ...layers] = listPrefixes(prefixes).map((prefix) => selectKeys(configuration, prefix));
-  let merged = first;
-  for (const layer of layers) {
-    const overridden = new Set(layer.map(settingOf));
-    const kept = merged.filter((key) => !overridden.has(settingOf(key)));
-    merged = [...kept, ...layer].sort((a, b) => compare(a.name, b.name));
+  const settingOf = ({ name }: Named): string => normalize(name.replace(/\[\d+\].*/, ''));
+  const [first, ...layers] = listPrefixes(prefixes).map((prefix) => selectLayer(configuration, prefix));
+  let merged = first ?? { keys: [], collections: [] };
+  for (const { keys, collections } of layers) {
+    // An empty object adds no keys, and so replaces none.
+    const lists = collections.filter(({ type }) => type === 'list');
+    const overridden = new Set([...keys, ...lists].map(settingOf));
+    const isKept = (named: Named): boolean => !overridden.has(settingOf(named));
+    merged = {
+      keys: [...merged.keys.filter(isKept), ...keys].sort((a, b) => compare(a.name, b.name)),
+      // The last entry of a name counts, so a list that is kept comes after an empty object.
+      collections: [...collections, ...merged.collections.filter(isKept)],
+    };
   }
   return merged;
 }
 
-function selectKeys({ keys }: Configuration, prefix: string): NamedKey[] {
-  const selected = [...keys].filter(([key]) => isBelow(prefix, key));
-  if (selected.length > 0)
-    return selected.map(([key, { value }]) => ({ name: nameBelow(prefix, key), key, prefix, value }));
+function selectLayer(configuration: Configuration, prefix: string): Layer {
+  const keys = [...configuration.keys]
+    .filter(([key]) => isBelow(prefix, key))
+    .map(([key, { value, type, deniedTypes }]) => ({
+      name: nameBelow(prefix, key),
+      key,
+      prefix,
+      value,
+      type,
+      deniedTypes,
+    }));
+  const collections = [...configuration.collections]
+    .filter(([key]) => key !== prefix && isBelow(prefix, key))
+    .map(([key, type]) => ({ name: nameBelow(prefix, key), type }));
+  if (keys.length + collections.length > 0) return { keys, collections };
   throw new ZkdError('not-found', `There are no keys below "${prefix}"`, {
     details: { prefix },
     suggestions: [cmd`zkd config ls`],

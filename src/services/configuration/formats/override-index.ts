@@ -1,5 +1,5 @@
 /** Finds the keys that a later document of Spring overrides, without comparing all keys for each document. Pure. */
-import { appOf } from './configuration-file.js';
+import { appOf } from '../store/keys.js';
 
 export const withoutApp = (key: string): string => key.slice(key.indexOf('/'));
 

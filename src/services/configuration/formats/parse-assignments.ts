@@ -1,8 +1,8 @@
 /** Reads the keys of a `.properties` or `.env` file. Pure. */
 import { ZkdError } from '../../../errors.js';
 import { invalidFileError } from '../../../runtime/text/yaml-problems.js';
+import { appOf } from '../store/keys.js';
 import {
-  appOf,
   entryOf,
   LONE_SURROGATE_PROBLEM,
   MAX_KEYS,
@@ -49,7 +49,7 @@ export function parseAssignments(
     });
   const keys = collectKeys(first.entries);
   const apps = new Set([...keys.values.keys()].map(appOf));
-  return { ...keys, apps, lists: first.lists, ambiguities: [] };
+  return { ...keys, apps, lists: first.lists, collections: first.collections, ambiguities: [] };
 }
 
 function documentOf(
@@ -75,5 +75,5 @@ function documentOf(
       lists.set(list, Math.max(lists.get(list) ?? 0, Number(elementIndex) + 1));
     }
   }
-  return { line: assignments[0]?.line ?? 1, entries, lists, encodingProblems };
+  return { line: assignments[0]?.line ?? 1, entries, lists, collections: new Map(), encodingProblems };
 }

@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { ZkdError } from '../../../errors.js';
 import { decodeText, splitLines } from '../../../runtime/text/decode-text.js';
 import { findEncodingProblem, NOT_UTF8_PROBLEM } from '../../../runtime/text/encoding-problems.js';
-import { findJsonComment, findJsonErrorLine } from '../../../runtime/text/json-syntax.js';
+import { findJsonComment, findJsonErrorLine, isJson } from '../../../runtime/text/json-syntax.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { invalidFileError } from '../../../runtime/text/yaml-problems.js';
 import { checkApplicationName, type ConfigurationFile, type FileFormat } from './configuration-file.js';
@@ -28,6 +28,8 @@ interface Input {
   readonly source: string;
   readonly app: string | undefined;
   readonly skipsConditional: boolean;
+  /** Whether the name of the file or `--format` says that it is YAML, even if it is also valid JSON. */
+  readonly isNamedYaml: boolean;
 }
 
 const YAML_SUGGESTION = 'To read the file as YAML, pass --format yaml';
@@ -40,7 +42,8 @@ export async function parseFile(bytes: Buffer, source: string, options: FileOpti
   const decoded = decodeText(bytes);
   checkTextSize(decoded, source);
   const text = splitLines(decoded).join('\n');
-  const input: Input = { bytes, text, source, app, skipsConditional };
+  const isNamedYaml = format === 'yaml' || /\.ya?ml$/i.test(source);
+  const input: Input = { bytes, text, source, app, skipsConditional, isNamedYaml };
   const jsonComment = format === undefined || format === 'json' ? findJsonComment(text) : undefined;
   if (jsonComment !== undefined) throw invalidFileError(source, [jsonComment]);
   const selectedFormat = format ?? formatOfName(basename(source));
@@ -85,5 +88,6 @@ async function parseAs(input: Input, format: FileFormat): Promise<ConfigurationF
     const error = invalidFileError(source, [`line ${errorLine}: this is not valid JSON`]);
     throw error.with({ suggestions: [YAML_SUGGESTION] });
   }
-  return parseYaml(bytes, source, { app, skipsConditional, isPlain: format === 'plain-yaml' });
+  const hasJsonNumbers = format === 'json' || (!input.isNamedYaml && isJson(text));
+  return parseYaml(bytes, source, { app, skipsConditional, isJson: hasJsonNumbers, isPlain: format === 'plain-yaml' });
 }

@@ -15,8 +15,8 @@ import {
   withoutQuotedText,
   invalidFileError,
 } from '../../../runtime/text/yaml-problems.js';
+import { appOf } from '../store/keys.js';
 import {
-  appOf,
   checkApplicationName,
   LONE_SURROGATE_PROBLEM,
   MAX_KEYS,
@@ -28,6 +28,7 @@ import { checkYamlSize, withoutStackTraces } from './size-limits.js';
 import { joinDocuments, problemOfName } from './spring-documents.js';
 import { flattenDocument, SECRET, TOO_MANY_KEYS, type FlatDocument, type FlattenContext } from './yaml-entries.js';
 import { countCopiedNodes } from './yaml-copies.js';
+import { NUMBER_TAGS, readTypedScalar, TypedScalar } from './yaml-scalars.js';
 
 interface ParseOptions {
   /** The application that all keys of the file belong to. If absent, the top level names the applications. */
@@ -35,6 +36,8 @@ interface ParseOptions {
   /** Whether Spring's rules do not apply, even with an application. */
   readonly isPlain?: boolean;
   readonly skipsConditional?: boolean;
+  /** Whether the text is JSON, in which every number is one, even `1.10`. */
+  readonly isJson?: boolean;
 }
 
 export const SECRET_TAG = '!secret';
@@ -49,7 +52,7 @@ const BINARY_TAG = 'tag:yaml.org,2002:binary';
 export async function parseYaml(
   bytes: Buffer,
   source: string,
-  { app, isPlain = false, skipsConditional = false }: ParseOptions = {},
+  { app, isPlain = false, skipsConditional = false, isJson = false }: ParseOptions = {},
 ): Promise<ConfigurationFile> {
   checkApplicationName(app);
   const isSpring = app !== undefined && !isPlain;
@@ -71,6 +74,7 @@ export async function parseYaml(
     source,
     app,
     isSpring,
+    isJson,
     mayBeSkipped: isSpring && skipsConditional,
     ambiguousTexts: [],
     warnings: [],
@@ -84,7 +88,7 @@ export async function parseYaml(
   if (!first) throw invalidFileError(source, [`line 1: ${NO_MAPPING}`], text);
   const keys = isSpring
     ? joinDocuments(documents, source, { app, skipsConditional })
-    : { ...collectKeys(first.entries), apps: first.apps, lists: first.lists };
+    : { ...collectKeys(first.entries), apps: first.apps, lists: first.lists, collections: first.collections };
   const ambiguities = findAmbiguities(keys.values, context.ambiguousTexts);
   // At the top level, a colon without a space is certainly a mistake, because an application has keys rather than a
   // value.
@@ -102,6 +106,7 @@ function createParserOptions(lineCounter: Yaml.LineCounter): Parameters<typeof Y
     prettyErrors: false,
     logLevel: 'error',
     customTags: [
+      ...NUMBER_TAGS,
       { tag: SECRET_TAG, resolve: () => SECRET },
       {
         tag: BINARY_TAG,
@@ -121,6 +126,7 @@ const USE_APP = [
 
 interface ParseContext extends FlattenContext {
   readonly text: string;
+  readonly isJson: boolean;
   /** Whether a document with a condition is skipped, so that its encoding does not matter. */
   readonly mayBeSkipped: boolean;
   /** The ambiguous texts of all documents read so far. */
@@ -159,6 +165,7 @@ function readDocument(document: Yaml.Document.Parsed, context: ParseContext): Fl
     Scalar(role, node) {
       checkEncoding(node, text, reportEncoding);
       checkScalar(node, role, context, report);
+      if (role !== 'key') node.value = readTypedScalar(node, context.isJson) ?? node.value;
     },
   });
   if (problems.length > 0) throw invalidFileError(source, problems, text);
@@ -167,7 +174,7 @@ function readDocument(document: Yaml.Document.Parsed, context: ParseContext): Fl
     throw invalidFileError(source, ['a merged mapping or a key contains itself']);
   if (context.totals.copiedNodes > MAX_COPIED_NODES) throw invalidFileError(source, [TOO_MANY_KEYS]);
   const content = contentOf(() => document.toJS({ mapAsMap: true, maxAliasCount: -1 }) as unknown, source);
-  if (!content) return undefined;
+  if (!content || (content instanceof TypedScalar && content.type === 'null')) return undefined;
   const { line } = lines.linePos(isSpring ? document.range[0] : 0);
   if (!(content instanceof Map)) throw invalidFileError(source, [`line ${line}: ${NO_MAPPING}`], text);
   return { ...flattenDocument({ value: content, node: document.contents, line }, context), encodingProblems };
@@ -191,7 +198,7 @@ function checkPair({ key, value }: Yaml.Pair, context: ParseContext, report: Rep
   }
 }
 
-/** Checks a key or a value for likely typing errors. In a Spring file, it also replaces a null value with "". */
+/** Checks a key or a value for likely typing errors. In a Spring file, it also replaces a missing value with "". */
 function checkScalar(
   node: Yaml.Scalar,
   role: number | string | null,
@@ -220,7 +227,7 @@ function checkScalar(
   }
   if (isListWithoutSpaces(text, range)) report(start, NO_SPACE_AFTER_DASH);
   const isNull = tag === undefined && /^(~|null|)$/i.test(written);
-  if (!isNull) return;
+  if (!isNull || written === 'null') return;
   if (isSpring) node.value = '';
   else report(start, NO_VALUE);
 }
@@ -244,7 +251,7 @@ interface SourceNode {
   readonly range?: readonly [number, number, number] | null;
 }
 
-const NO_VALUE = 'the value is missing: use "" for an empty value, or {} for no keys';
+const NO_VALUE = 'the value is missing: use "" for an empty value, null, or {} for no keys';
 
 function isAtLineStart(text: string, position: number): boolean {
   let start = position;

@@ -6,12 +6,13 @@ import { messageOf, type ZkdError } from '../../../errors.js';
 import { findEncodingProblem } from '../../../runtime/text/encoding-problems.js';
 import { invalidFileError } from '../../../runtime/text/yaml-problems.js';
 import { parseKey } from '../store/keys.js';
+import type { CollectionType } from '../store/types.js';
 import { MAX_KEYS, type FileEntry, type FileKeys } from './configuration-file.js';
 import { KeyCollector } from './key-collector.js';
 import { OverrideIndex, withoutApp } from './override-index.js';
 import { MAX_NAMES_LENGTH, tooLargeError } from './size-limits.js';
 
-export interface FileDocument extends Pick<FileKeys, 'lists'> {
+export interface FileDocument extends Pick<FileKeys, 'lists' | 'collections'> {
   readonly entries: readonly FileEntry[];
   /** The line on which the document starts. */
   readonly line: number;
@@ -49,6 +50,7 @@ export function joinDocuments(documents: readonly FileDocument[], source: string
   const skipped: string[] = [];
   const apps = new Set<string>();
   const lists = new Map<string, number>();
+  const collections = new Map<string, CollectionType>();
   const collector = new KeyCollector();
   const index = new OverrideIndex();
   const copies = { count: 0, nameLength: 0 };
@@ -71,13 +73,16 @@ export function joinDocuments(documents: readonly FileDocument[], source: string
     for (const key of index.take(documentKeys, overriddenApps)) {
       collector.values.delete(key);
       lists.delete(key);
+      collections.delete(key);
     }
-    const storedKeys = documentKeys.filter((key) => !PROFILE_KEY.test(key));
+    const objects = [...document.collections.keys()].filter((key) => !document.lists.has(key));
+    const storedKeys = [...documentKeys, ...objects].filter((key) => !PROFILE_KEY.test(key));
     copies.count += storedKeys.length * (documentApps.length - 1);
     copies.nameLength += lengthOf(storedKeys) * (documentApps.length - 1) + lengthOf(documentApps) * storedKeys.length;
     if (copies.count > MAX_KEYS || copies.nameLength > MAX_NAMES_LENGTH) throw tooLargeError(source, TOO_MANY_COPIES);
     const entries = document.entries.filter(({ key }) => !PROFILE_KEY.test(key));
     const documentLists = [...document.lists].filter(([key]) => !PROFILE_KEY.test(key));
+    const documentCollections = [...document.collections].filter(([key]) => !PROFILE_KEY.test(key));
     for (const documentApp of documentApps) {
       apps.add(documentApp);
       for (const entry of entries) {
@@ -90,10 +95,15 @@ export function joinDocuments(documents: readonly FileDocument[], source: string
         lists.set(key, length);
         index.add(key);
       }
+      for (const [name, type] of documentCollections) {
+        const key = documentApp + withoutApp(name);
+        collections.set(key, type);
+        if (type === 'object') index.add(key);
+      }
     }
   }
   const keys = collector.finish();
-  return { ...keys, warnings: [...skipped, ...keys.warnings], apps, lists };
+  return { ...keys, warnings: [...skipped, ...keys.warnings], apps, lists, collections };
 }
 
 const lengthOf = (texts: readonly string[]): number => texts.reduce((sum, { length }) => sum + length, 0);

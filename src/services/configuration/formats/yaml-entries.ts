@@ -2,10 +2,19 @@
 import type * as Yaml from 'yaml';
 import { messageOf, ZkdError } from '../../../errors.js';
 import { invalidFileError } from '../../../runtime/text/yaml-problems.js';
-import { parseKey } from '../store/keys.js';
-import { appOf, entryOf, MAX_KEYS, MAX_MEGABYTES, type FileEntry, type FileValue } from './configuration-file.js';
+import { appOf, parseKey } from '../store/keys.js';
+import type { CollectionType } from '../store/types.js';
+import {
+  entryOf,
+  MAX_KEYS,
+  MAX_MEGABYTES,
+  type FileEntry,
+  type FileValue,
+  type StatedType,
+} from './configuration-file.js';
 import { MAX_LISTS, MAX_NAMES_LENGTH, NAMES_TOO_LONG, TOO_MANY_LISTS, tooLargeError } from './size-limits.js';
 import type { FileDocument } from './spring-documents.js';
+import { TypedScalar } from './yaml-scalars.js';
 import { MIB } from '../../../runtime/bytes.js';
 
 /** The value of `!secret`. */
@@ -36,12 +45,13 @@ interface LocatedValue {
   readonly line: number;
 }
 
-/** A key with its value, or a list with its length. The leaf of a list comes before the leaves of its elements. */
-interface Leaf {
-  readonly path: string;
-  readonly line: number;
-  readonly value: FileValue | number;
-}
+/** A key with its value, or a collection with its length. The leaf of a list comes before those of its elements. */
+type Leaf = { readonly path: string; readonly line: number } & (
+  | { readonly value: FileValue; readonly type?: StatedType }
+  | { readonly value: number; readonly type: CollectionType }
+);
+
+const isCollectionLeaf = (leaf: Leaf): leaf is Extract<Leaf, { value: number }> => typeof leaf.value === 'number';
 
 /** Flattens a document. Throws `usage` for invalid keys, too many keys, or duplicates unless it is a Spring file. */
 export function flattenDocument(root: LocatedValue, context: FlattenContext): FlatDocument {
@@ -49,15 +59,21 @@ export function flattenDocument(root: LocatedValue, context: FlattenContext): Fl
   const entries: FileEntry[] = [];
   const apps = new Set<string>();
   const lists = new Map<string, number>();
+  const collections = new Map<string, CollectionType>();
   const linesByName = new Map<string, number>();
   const problems: string[] = [];
-  const add = ({ path, line, value }: Leaf): void => {
-    apps.add(appOf(parseKey(path)));
-    if (typeof value === 'number') {
-      lists.set(parseKey(path), value);
+  const add = (leaf: Leaf): void => {
+    const { path, line } = leaf;
+    if (isCollectionLeaf(leaf)) {
+      const key = parseKey(path);
+      apps.add(appOf(key));
+      if (leaf.type === 'list') lists.set(key, leaf.value);
+      // An empty application is no object. It only names the application for --prune.
+      if (leaf.type === 'list' || key !== appOf(key)) collections.set(key, leaf.type);
       return;
     }
-    const entry = entryOf(path, line, value);
+    const entry = entryOf(path, line, leaf.value, leaf.type);
+    apps.add(appOf(entry.key));
     const earlierLine = linesByName.get(entry.name);
     if (earlierLine !== undefined) {
       if (isSpring) warnings.push(`line ${line}: "${entry.key}" replaces the value in line ${earlierLine}`);
@@ -88,14 +104,13 @@ export function flattenDocument(root: LocatedValue, context: FlattenContext): Fl
         if (exceedsLimits()) return;
         recordProblem(leaf.line, () => add(leaf));
       }
-      if (application.value instanceof Map && application.value.size === 0) apps.add(appOf(parseKey(name)));
     });
   }
   if (totals.nameLength > MAX_NAMES_LENGTH) throw tooLargeError(source, NAMES_TOO_LONG);
   if (totals.listCount > MAX_LISTS) throw tooLargeError(source, TOO_MANY_LISTS);
   if (exceedsLimits()) throw invalidFileError(source, [TOO_MANY_KEYS]);
   if (problems.length > 0) throw invalidFileError(source, problems);
-  return { line: root.line, apps, entries, lists };
+  return { line: root.line, apps, entries, lists, collections };
 }
 
 /** Yields all leaves below a value. `ancestors` has the enclosing values, to detect an alias that refers to one. */
@@ -109,17 +124,20 @@ function* leavesOf(
   if (ancestors.includes(value)) throw new ZkdError('usage', `"${path}" contains itself`);
   const enclosing = [...ancestors, value];
   if (value instanceof Map) {
+    if (value.size === 0) yield { path, line, value: 0, type: 'object' };
     for (const [name, member] of membersOf(located, context))
       yield* leavesOf(member, `${path}.${name}`, context, enclosing);
   } else if (Array.isArray(value)) {
-    yield { path, line, value: value.length };
+    yield { path, line, value: value.length, type: 'list' };
     const items = context.yaml.isSeq(node) ? node.items : [];
     for (const [index, element] of value.entries()) {
       const item: LocatedValue = { value: element, node: items[index], line: lineOf(items[index], context) ?? line };
       yield* leavesOf(item, `${path}[${index}]`, context, enclosing);
     }
   } else if (value === SECRET) yield { path, line, value: null };
-  else yield { path, line, value: Buffer.isBuffer(value) ? value : Buffer.from(String(value)) };
+  else if (Buffer.isBuffer(value)) yield { path, line, value, type: null };
+  else
+    yield { path, line, value: Buffer.from(String(value)), type: value instanceof TypedScalar ? value.type : 'string' };
 }
 
 /** Returns the names and values of a mapping. */

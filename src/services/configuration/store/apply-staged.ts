@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasReason, mayBeDone, ZkdError } from '../../../errors.js';
 import { joinPath, type TransactionStep, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { AclCache } from './acl-cache.js';
 import {
   repeatedConnectionLossError,
   backOff,
@@ -14,10 +15,11 @@ import {
   MAX_CONNECTION_LOSSES,
   stateStep,
 } from './commit.js';
-import { preparePlan } from './prepare.js';
-import { isWritten, readStaged, removeStaged } from './staged.js';
+import { preparePlan, readAcls } from './prepare.js';
+import { isWritten, readStaged, removeStaged, type StagedRecord } from './staged.js';
 import { CHANGERS_PATH, readState, statePath, type VersionedState } from './state.js';
 import { countFitting, findCapacity } from './transaction-size.js';
+import { recordPath } from './type-records.js';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
 import { aboutCredentials } from '../../../runtime/text/suggestion.js';
 
@@ -87,13 +89,28 @@ async function planRemainingSteps(
   root: string,
   state: VersionedState,
 ): Promise<readonly TransactionStep[]> {
-  const { changes, denied } = await readStaged(session, state.pending ?? '');
+  const { changes, records, denied } = await readStaged(session, state.pending ?? '');
   if (denied.length > 0) throw unreadableChangeError(root, state);
   const { plan } = await preparePlan(session, root, changes, (tree) => {
     const written = new Set(changes.filter((change) => isWritten(tree, change, state)).map(({ key }) => key));
     return { isWritten: ({ key }) => written.has(key) };
   });
-  return plan.steps;
+  const recordSteps = await Promise.all(records.map((record) => planRecordSteps(session, root, record)));
+  return [...plan.steps, ...recordSteps.flat()];
+}
+
+/** Writes a record even if it was written before, because it must be newer than the znodes of its keys. */
+async function planRecordSteps(
+  session: ZooKeeperSession,
+  root: string,
+  { name, data, source }: StagedRecord,
+): Promise<TransactionStep[]> {
+  const path = recordPath(root, name);
+  const exists = Boolean(await session.exists(path));
+  if (data === null) return exists ? [{ kind: 'delete', path }] : [];
+  if (exists) return [{ kind: 'set', path, data }];
+  const acls = await readAcls(new AclCache(session), [source]);
+  return [{ kind: 'create', path, data, acl: acls.get(source) ?? [] }];
 }
 
 async function writeSteps(

@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { mayBeDone, ZkdError } from '../../../errors.js';
 import type { TransactionStep, ZooKeeperSession } from '../../../zookeeper/index.js';
+import { AclCache } from './acl-cache.js';
 import {
   repeatedConnectionLossError,
   backOff,
@@ -15,19 +16,19 @@ import {
   MAX_CONNECTION_LOSSES,
 } from './commit.js';
 import { decideStaged } from './decide.js';
-import type { ChangedKey, KeyChange } from './plan.js';
-import { ensureNode, ensureRoot, needsRoot } from './prepare.js';
+import type { ChangedKey, RequestedChanges } from './plan.js';
+import { planTypes } from './plan-types.js';
+import { ensureNode, ensureRoot, needsRoot, readPlan } from './prepare.js';
 import { removeAbandonedChanges } from './staged.js';
 import { readState, ROOTS_PATH } from './state.js';
 import { waitUntilWritten, applyStaged } from './apply-staged.js';
 import { withChecks } from './transaction-size.js';
-import { checkSizes, validatePlan } from './validate.js';
+import { namesOfUpdates, withTypeChanges } from './type-updates.js';
+import { checkSizes, measureSteps } from './validate.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
-export interface ChangeRequest {
+export interface ChangeRequest extends RequestedChanges {
   readonly root: string;
-  /** The changes, with at most one for each key. */
-  readonly changes: readonly KeyChange[];
   /** The author of the change, which is shown to other users. */
   readonly by: string;
 }
@@ -37,6 +38,10 @@ export interface ChangeResult {
   readonly changed: readonly ChangedKey[];
   /** Revision of the configuration after the change. */
   readonly revision: number;
+  /** The keys and collections whose new types were not stored, because the session lacks a permission. */
+  readonly untyped?: readonly string[];
+  /** If no key has changed, the number of those whose types were stored anyway. */
+  readonly typedCount?: number;
 }
 
 /**
@@ -67,38 +72,56 @@ export async function changeKeys(session: ZooKeeperSession, request: ChangeReque
 /** Makes one attempt to apply the changes. Returns undefined if they must be planned again. */
 async function tryToChange(
   session: ZooKeeperSession,
-  { root, changes, by }: ChangeRequest,
+  request: ChangeRequest,
   onConflict: (error: Error) => void,
 ): Promise<ChangeResult | undefined> {
+  const { root, changes, collections = [], by } = request;
   const state = await readState(session, root);
   if (state.pending !== null) {
     await waitUntilWritten(session, root, state);
     return undefined;
   }
-  const validated = await validatePlan(session, root, changes);
-  await removeAbandonedChanges(session).catch(
-    ignoreError('A later change can remove what other processes left behind'),
-  );
-  const { prepared, capacity, isStaged } = validated;
-  if (needsRoot(prepared)) {
+  const prepared = await readPlan(session, root, request);
+  const hasNewCollections = collections.some(({ type }) => type !== null);
+  if (needsRoot(prepared) || (hasNewCollections && !prepared.tree.hasRoot)) {
+    await measureSteps(session, root, prepared.plan.steps);
     await ensureRoot(session, root);
     return undefined;
   }
-  const { changed, steps, checks } = prepared.plan;
-  if (changed.length === 0) return { changed, revision: state.revision };
-  if (state.version === null) await ensureNode(session, ROOTS_PATH);
-  const change = { id: randomBytes(6).toString('hex'), keys: changed.map(({ key }) => key), by, isStaged };
-  const keys = changes.map(({ key }) => key);
-  const committing = isStaged
-    ? decideStaged(session, { root, state, change, keys, changes, prepared, capacity })
-    : commit(session, { root, state, change, keys, steps: await withChecks(session, steps, checks) });
-  const revision = await committing.catch((error: unknown) => {
+  const recordConflict = (error: unknown): undefined => {
     if (!isWriteConflict(error)) throw error;
     onConflict(error as Error);
-  });
+  };
+  const acls = new AclCache(session);
+  const types = await planTypes(session, request, { state, prepared, acls }).catch(recordConflict);
+  if (!types) return undefined;
+  // The types come last, because they do not apply to znodes that are created after them.
+  const steps = [...prepared.plan.steps, ...types.steps];
+  const { capacity, isStaged } = await measureSteps(session, root, steps);
+  await removeAbandonedChanges(session).catch(
+    ignoreError('A later change can remove what other processes left behind'),
+  );
+  const changed = withTypeChanges(request, prepared.plan.changed, types.written);
+  const untyped = types.skipped.length > 0 ? types.skipped.map(({ key }) => key) : undefined;
+  if (steps.length === 0) return { changed, revision: state.revision, untyped };
+  if (state.version === null) await ensureNode(session, ROOTS_PATH);
+  const typedNames = namesOfUpdates(types.written);
+  const change = {
+    id: randomBytes(6).toString('hex'),
+    keys: [...new Set([...changed.map(({ key }) => key), ...typedNames])],
+    by,
+    isStaged,
+    changesTypes: types.steps.length > 0,
+  };
+  const keys = [...changes.map(({ key }) => key), ...typedNames];
+  const decision = { root, state, change, keys };
+  const committing = isStaged
+    ? decideStaged(session, { ...decision, changes, prepared, typeSteps: types.steps, capacity, acls })
+    : commit(session, { ...decision, steps: await withChecks(session, steps, prepared.plan.checks) });
+  const revision = await committing.catch(recordConflict);
   if (revision === undefined) return undefined;
   if (isStaged) await writeDecidedChange(session, root, { id: change.id, steps });
-  return { changed, revision };
+  return { changed, revision, untyped, typedCount: changed.length === 0 ? types.written.length : undefined };
 }
 
 /** Writes the change that this process has just decided. */

@@ -8,13 +8,15 @@ import {
   OPEN_ACL,
   stepSize,
   transactionSize,
+  type AclEntry,
   type TransactionStep,
   type ZooKeeperSession,
 } from '../../../zookeeper/index.js';
-import { commit, writeConflictError, type Commit } from './commit.js';
+import type { AclCache } from './acl-cache.js';
+import { commit, stateStep, writeConflictError, type Commit } from './commit.js';
 import type { KeyChange } from './plan.js';
 import { ensureNode, readAcls, type PreparedPlan } from './prepare.js';
-import { packChanges, removeStaged, type StagedPart } from './staged.js';
+import { packChanges, removeStaged, stageRecord, type StagedPart } from './staged.js';
 import { CHANGERS_PATH, STAGED_PATH, statePath } from './state.js';
 import { tooLargeError, withChecks } from './transaction-size.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
@@ -22,6 +24,9 @@ import { ignoreError } from '../../../runtime/ignore-error.js';
 export interface Decision extends Omit<Commit, 'steps'> {
   readonly changes: readonly KeyChange[];
   readonly prepared: PreparedPlan;
+  /** The steps that write the records of types. */
+  readonly typeSteps: readonly TransactionStep[];
+  readonly acls: AclCache;
   /** The number of bytes that fit into a transaction. */
   readonly capacity: number;
 }
@@ -32,21 +37,21 @@ export interface Decision extends Omit<Commit, 'steps'> {
  * writable. If a client other than zkd creates one of the keys during the commit, this goes unnoticed and the key is
  * overwritten.
  */
-export async function decideStaged(
-  session: ZooKeeperSession,
-  { changes, prepared, capacity, ...decision }: Decision,
-): Promise<number> {
-  const { root, change } = decision;
-  const { steps, checks } = prepared.plan;
+export async function decideStaged(session: ZooKeeperSession, request: Decision): Promise<number> {
+  const { root, state, change, keys, prepared, typeSteps } = request;
+  const { checks } = prepared.plan;
+  const steps = [...prepared.plan.steps, ...typeSteps];
   const changer = joinPath(CHANGERS_PATH, change.id);
-  const parts = await buildStagedParts(session, { root, changes, prepared, capacity });
+  const parts = await buildStagedParts(request);
+  // The records of types are children of the state.
+  const parents = state.version === null ? [stateStep(root, state, state)] : [];
   for (const path of [STAGED_PATH, CHANGERS_PATH]) await ensureNode(session, path);
   await session.create(changer, new Uint8Array(), { mode: 'ephemeral' });
   try {
     await stageChange(session, { root, id: change.id, parts });
-    await runTrialTransaction(session, { root, steps, changer });
+    await runTrialTransaction(session, { root, steps: [...parents, ...steps], changer });
     const conditions: TransactionStep[] = [{ kind: 'check', path: changer }, ...steps.flatMap(versionCheckOf)];
-    return await commit(session, { ...decision, steps: await withChecks(session, conditions, checks) });
+    return await commit(session, { root, state, change, keys, steps: await withChecks(session, conditions, checks) });
   } catch (error) {
     // If the outcome is unknown, the change may have been decided, so its values must stay.
     if (!mayBeDone(error))
@@ -77,20 +82,29 @@ const replanIfLost = (root: string) => (error: unknown) => {
  * Packs the changed values for staging. Staged values are protected like the final ones: each gets the ACL of its key's
  * znode, or of the folder in which that znode will be created.
  */
-async function buildStagedParts(
-  session: ZooKeeperSession,
-  { root, changes, prepared: { plan, tree }, capacity }: Pick<Decision, 'root' | 'capacity' | 'changes' | 'prepared'>,
-): Promise<StagedPart[]> {
+async function buildStagedParts(decision: Decision): Promise<StagedPart[]> {
+  const { root, changes, prepared, typeSteps, capacity } = decision;
+  const { plan, tree } = prepared;
   const aclSourceOf = (key: string): string => {
     const node = tree.find(key) ?? tree.nodesNamed(key)[0] ?? tree.locate(key).folder;
     return node?.path ?? root;
   };
   const aclSources = new Map(plan.changed.map(({ key }) => [key, aclSourceOf(key)]));
-  const acls = await readAcls(session, [...new Set(aclSources.values())]);
+  const setRecords = typeSteps.filter(({ kind }) => kind === 'set').map(({ path }) => path);
+  const acls = await readAcls(decision.acls, [...new Set(aclSources.values()), ...setRecords]);
   const staged = changes
     .filter(({ key }) => aclSources.has(key))
     .map(({ key, value }) => ({ key, value, existed: tree.nodesNamed(key).length > 0 }));
-  return packChanges(staged, (key) => acls.get(aclSources.get(key) ?? root) ?? OPEN_ACL, capacity);
+  const recordAcls = new Map<string, readonly AclEntry[]>();
+  const records = typeSteps.map((step) => {
+    const record = stageRecord(step);
+    if (step.kind !== 'delete') recordAcls.set(record.key, 'acl' in step ? step.acl : (acls.get(step.path) ?? []));
+    else recordAcls.set(record.key, OPEN_ACL);
+    return record;
+  });
+  const aclOf = (key: string): readonly AclEntry[] =>
+    recordAcls.get(key) ?? acls.get(aclSources.get(key) ?? root) ?? OPEN_ACL;
+  return packChanges([...staged, ...records], aclOf, capacity);
 }
 
 /**

@@ -5,7 +5,7 @@ import { compare } from '../../../runtime/compare.js';
 export interface KeyEvent {
   readonly type: 'created' | 'changed' | 'deleted';
   readonly key: string;
-  /** When the znode was written; for a deleted key, when its absence was noticed. */
+  /** When the znode was written; for a deleted key or a change of only the type, when that was noticed. */
   readonly time: string;
   /** The key's version. It is null, like `dataLength`, if the key was deleted. */
   readonly version: number | null;
@@ -15,10 +15,12 @@ export interface KeyEvent {
 /** Returns the events between two configurations, sorted by key. Writing the same value again is not an event. */
 export function eventsBetween(before: Configuration, after: Configuration, now: Date): KeyEvent[] {
   const events: KeyEvent[] = [];
-  for (const [key, { value, mtime, version }] of after.keys) {
+  for (const [key, { value, type, mtime, version }] of after.keys) {
     const old = before.keys.get(key);
-    if (old?.value.equals(value)) continue;
-    events.push({ type: old ? 'changed' : 'created', key, time: mtime, version, dataLength: value.length });
+    const hasSameValue = old?.value.equals(value) ?? false;
+    if (hasSameValue && old?.type === type) continue;
+    const time = hasSameValue ? now.toISOString() : mtime;
+    events.push({ type: old ? 'changed' : 'created', key, time, version, dataLength: value.length });
   }
   for (const key of before.keys.keys()) {
     if (!after.keys.has(key))

@@ -1,5 +1,6 @@
 /** Follows a configuration: returns it at the start and after each change. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { hasCode, hasReason, isUnavailable, ZkdError } from '../../../errors.js';
 import { retryDuringOutage } from '../../../runtime/async/retry-during-outage.js';
 import { systemClock } from '../../../runtime/async/retry-until.js';
@@ -29,11 +30,11 @@ const RESYNC_INTERVAL_MS = 5 * 60_000;
 export const maxSettleMs = (settleMs: number): number => Math.max(MAX_SETTLE_MS, settleMs);
 
 /**
- * Yields the configuration at the start, and again when a key was created or deleted or its value has changed. After a
- * change, it waits until the keys have been unchanged for `settleMs`, and starts over if they change during the read.
- * It waits no longer than {@link maxSettleMs}. Every configuration is consistent, as with `readConfiguration`. It sends
- * no requests while nothing changes, except to check whether an unreadable key has become readable, and to read all
- * keys again every five minutes.
+ * Yields the configuration at the start, and again when a key was created or deleted or its value or type has changed.
+ * After a change, it waits until the keys have been unchanged for `settleMs`, and starts over if they change during the
+ * read. It waits no longer than {@link maxSettleMs}. Every configuration is consistent, as with `readConfiguration`. It
+ * sends no requests while nothing changes, except to check whether an unreadable key has become readable, and to read
+ * all keys again every five minutes.
  *
  * Survives lost connections and sessions of any duration; the next configuration includes what changed meanwhile.
  * Rejects with the signal's reason, with `zookeeper-unavailable` if ZooKeeper cannot be reached at the start, and with
@@ -242,12 +243,13 @@ class ConfigurationWatcher {
   }
 }
 
-/** Whether two configurations have the same keys, values and unreadable nodes. */
+/** Whether two configurations have the same keys, values, types and unreadable nodes. */
 function isSame(a: Configuration, b: Configuration): boolean {
   if (a.keys.size !== b.keys.size || a.denied.join('\n') !== b.denied.join('\n')) return false;
-  for (const [key, { value }] of a.keys) {
+  for (const [key, { value, type, deniedTypes }] of a.keys) {
     const current = b.keys.get(key);
     if (!current || !value.equals(current.value)) return false;
+    if (type !== current.type || deniedTypes !== current.deniedTypes) return false;
   }
-  return true;
+  return isDeepStrictEqual(a.collections, b.collections);
 }

@@ -5,9 +5,9 @@ import { keyOfPath, partsOf } from './keys.js';
 import type { Configuration, ConfigurationKey } from './read.js';
 
 /** Returns whether the prefix is known to have no value of its own, but keys below it. */
-export function isFolder({ root, keys, denied }: Configuration, prefix: string): boolean {
+export function isFolder({ root, keys, collections, denied }: Configuration, prefix: string): boolean {
   const mayHaveValue = keys.has(prefix) || denied.some((path) => keyOfPath(root, path) === prefix);
-  return !mayHaveValue && keys.size > 0;
+  return !mayHaveValue && keys.size + collections.size > 0;
 }
 
 /** Throws `not-found` if the key does not exist, and `denied` if it is not readable. */

@@ -40,13 +40,30 @@ export function keyOfPath(root: string, path: string): string | undefined {
   return parts.includes('') ? undefined : keyOf(parts);
 }
 
+/** Returns the application of a key, including its profile. */
+export function appOf(key: string): string {
+  const end = key.indexOf('/');
+  return end === -1 ? key : key.slice(0, end);
+}
+
 /** Splits a key into its parts. These are the names of its nodes if each part has a node of its own. */
 export const partsOf = (key: string): string[] => key.split(/[./]/);
 
 /** Returns the folders that contain the key, the nearest first: `app/db` and `app` for `app/db.url`. */
 export function foldersOf(key: string): string[] {
-  const standardKey = keyOf(partsOf(key));
-  return Array.from(standardKey.matchAll(/[./]/g), ({ index }) => standardKey.slice(0, index)).reverse();
+  const folders: string[] = [];
+  const standardKey = STANDARD_KEY.test(key) ? key : keyOf(partsOf(key));
+  for (let folder = parentOf(standardKey); folder !== undefined; folder = parentOf(folder)) folders.push(folder);
+  return folders;
+}
+
+const STANDARD_KEY = /^[^./]*\/[^/]*$/;
+
+/** Returns the nearest folder of a key in the standard form; undefined for an application. */
+export function parentOf(key: string): string | undefined {
+  const dot = key.lastIndexOf('.');
+  const end = dot === -1 ? key.indexOf('/') : dot;
+  return end === -1 ? undefined : key.slice(0, end);
 }
 
 /** Whether the key is the prefix or below it. */

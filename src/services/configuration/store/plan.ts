@@ -3,6 +3,7 @@ import { ZkdError } from '../../../errors.js';
 import { isOpenAcl, parentPath, type AclEntry, type TransactionStep } from '../../../zookeeper/index.js';
 import { foldersOf } from './keys.js';
 import { isKeyNode, type KeyTree, type TreeNode } from './tree.js';
+import type { CollectionType, ValueType } from './types.js';
 
 export interface KeyChange {
   readonly key: string;
@@ -12,11 +13,31 @@ export interface KeyChange {
   readonly expected?: number | null;
   /** The identity that the key must have; see {@link KeyTree.identify}. */
   readonly identity?: string;
+  /** The new type, or null for none. By default, the key keeps its type if the value fits, or becomes a string. */
+  readonly type?: ValueType | null;
+  /** Whether the result leaves out a change of only the type, because no file shows it. */
+  readonly isImplied?: boolean;
+}
+
+export interface CollectionChange {
+  readonly key: string;
+  /** The new type, or null to remove the collection. Its elements are not affected. */
+  readonly type: CollectionType | null;
+  /** Whether the result leaves out this change, because it lists the changes of the elements. */
+  readonly isImplied: boolean;
+}
+
+export interface RequestedChanges {
+  /** The changes, with at most one for each key. */
+  readonly changes: readonly KeyChange[];
+  readonly collections?: readonly CollectionChange[];
 }
 
 export interface ChangedKey {
   readonly key: string;
   readonly action: 'created' | 'changed' | 'deleted';
+  /** The earlier type of a key that has become a string, because its new value does not fit that type. */
+  readonly lostType?: ValueType;
 }
 
 export interface Plan {

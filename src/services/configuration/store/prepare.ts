@@ -1,15 +1,18 @@
 /** Reads what a plan needs: the nodes of the keys to change, and the ACLs of their folders. */
 import { hasReason, ZkdError } from '../../../errors.js';
-import {
-  isUnmaskedAcl,
-  OPEN_ACL,
-  unlessMissing,
-  type AclEntry,
-  type ZooKeeperSession,
-} from '../../../zookeeper/index.js';
+import { isUnmaskedAcl, OPEN_ACL, unlessMissing, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { chooseAcls, createNode, type CreateRequest } from '../../../znodes/index.js';
+import { AclCache } from './acl-cache.js';
 import { backOff, MAX_ATTEMPTS, writeConflictError } from './commit.js';
-import { findAffectedFolders, planChange, type KeyChange, type Plan, type PlanOptions } from './plan.js';
+import {
+  findAffectedFolders,
+  planChange,
+  type Acls,
+  type KeyChange,
+  type Plan,
+  type PlanOptions,
+  type RequestedChanges,
+} from './plan.js';
 import { readTree, withFolders, type KeyTree } from './tree.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { aboutCredentials } from '../../../runtime/text/suggestion.js';
@@ -26,7 +29,7 @@ export async function preparePlan(
   changes: readonly KeyChange[],
   optionsFor?: (tree: KeyTree) => PlanOptions,
 ): Promise<PreparedPlan> {
-  const prepared = await readPlan(session, root, changes, optionsFor);
+  const prepared = await readPlan(session, root, { changes }, optionsFor);
   if (!needsRoot(prepared)) return prepared;
   await ensureRoot(session, root);
   return preparePlan(session, root, changes, optionsFor);
@@ -39,14 +42,14 @@ export const needsRoot = ({ tree, plan }: PreparedPlan): boolean => !tree.hasRoo
 export async function readPlan(
   session: ZooKeeperSession,
   root: string,
-  changes: readonly KeyChange[],
+  { changes, collections = [] }: RequestedChanges,
   optionsFor: (tree: KeyTree) => PlanOptions = () => ({}),
 ): Promise<PreparedPlan> {
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
-    const tree = await readAffectedNodes(session, root, changes);
+    const tree = await readAffectedNodes(session, root, [...changes, ...collections]);
     if (!tree.hasRoot) return { tree, plan: planChange(tree, changes, new Map([[root, OPEN_ACL]]), optionsFor(tree)) };
     // If a folder was deleted meanwhile, the tree is read again.
-    const acls = await unlessMissing(readAcls(session, findAffectedFolders(tree, changes)));
+    const acls = await unlessMissing(readAcls(new AclCache(session), findAffectedFolders(tree, changes)));
     if (acls) return { tree, plan: planChange(tree, changes, acls, optionsFor(tree)) };
     await backOff(attempt);
   }
@@ -70,17 +73,11 @@ export async function readAffectedNodes(
  * Reads the ACLs of these nodes, to copy them to new nodes. Rejects with `denied` if the server masks a part of an ACL,
  * because nobody could access a new node with the masked ACL.
  */
-export async function readAcls(
-  session: ZooKeeperSession,
-  paths: readonly string[],
-): Promise<Map<string, readonly AclEntry[]>> {
-  const read = async (path: string): Promise<readonly [string, readonly AclEntry[]]> => {
-    const { acl } = await session.getAcl(path);
-    if (!isUnmaskedAcl(acl))
-      throw deniedError(path, 'has an ACL that you cannot read in full, so zkd cannot copy it to new znodes');
-    return [path, acl];
-  };
-  return new Map(await Promise.all(paths.map(read)));
+export async function readAcls(cache: AclCache, paths: readonly string[]): Promise<Acls> {
+  const acls = await cache.read(paths);
+  const masked = paths.find((path) => !isUnmaskedAcl(acls.get(path) ?? []));
+  if (masked === undefined) return acls;
+  throw deniedError(masked, 'has an ACL that you cannot read in full, so zkd cannot copy it to new znodes');
 }
 
 function deniedError(path: string, problem: string): ZkdError {

@@ -1,9 +1,12 @@
 /** Reads the configuration consistently: a change by zkd is visible completely or not at all. */
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import { foldersOf, isBelow, isRelevantToPrefix, listPrefixes, type Prefixes } from './keys.js';
-import { isWritten, readStaged, type StagedChange } from './staged.js';
+import { appOf, foldersOf, isBelow, isRelevantToPrefix, listPrefixes, type Prefixes } from './keys.js';
+import { isWritten, readStaged, type StagedChange, type StagedRecord } from './staged.js';
 import { keysChangedBetween, readState, type VersionedState } from './state.js';
+import { StoredTypes } from './stored-types.js';
 import { readTree, withFolders, type KeyTree } from './tree.js';
+import { readTypeRecords, recordPath } from './type-records.js';
+import type { Collections, CollectionType, ValueType } from './types.js';
 import { compare } from '../../../runtime/compare.js';
 
 export interface ConfigurationKey {
@@ -18,6 +21,10 @@ export interface ConfigurationKey {
   readonly identity?: string;
   /** Whether the key is an ephemeral znode, such as that of a lock holder. */
   readonly isEphemeral?: boolean;
+  /** The type that a file has stated, or a string if the value no longer fits it. It is absent if none is stored. */
+  readonly type?: ValueType;
+  /** The path of an unreadable record that may have the type. The key's ACL has changed since that was written. */
+  readonly deniedTypes?: string;
 }
 
 export interface Configuration {
@@ -26,6 +33,8 @@ export interface Configuration {
   readonly revision: number;
   /** The keys by name, sorted by character code. */
   readonly keys: ReadonlyMap<string, ConfigurationKey>;
+  /** The lists and empty objects that files have stated. */
+  readonly collections: Collections;
   /** The nodes that the session has no permission to read. The nodes below them are not read either. */
   readonly denied: readonly string[];
 }
@@ -52,6 +61,7 @@ interface Snapshot {
   readonly state: VersionedState;
   readonly tree: KeyTree;
   readonly staged: readonly StagedChange[];
+  readonly types: StoredTypes;
 }
 
 /** Reads the same range of keys repeatedly. After the first read, it reads only the nodes that have changed. */
@@ -71,7 +81,7 @@ export class ConfigurationReader {
    */
   async read(session: ZooKeeperSession, touched: Iterable<string> = []): Promise<Configuration> {
     // No watch reports that a denied node has become readable or was deleted, so everything is read again.
-    const hasDenied = this.#snapshot !== undefined && this.#snapshot.tree.denied.length > 0;
+    const hasDenied = this.#snapshot !== undefined && hasDeniedNodes(this.#snapshot);
     let snapshot = hasDenied ? undefined : this.#snapshot;
     let staleNames = [...touched];
     // If this read fails, the next one starts from the beginning.
@@ -95,18 +105,29 @@ export class ConfigurationReader {
   async #readAll(session: ZooKeeperSession, state: VersionedState): Promise<Snapshot> {
     const { root, prefix } = this.#range;
     // Staged values must be read first, because they are removed after they have been written to the tree.
-    const staged = state.pending === null ? [] : (await readStaged(session, state.pending)).changes;
+    const staged = state.pending === null ? undefined : await readStaged(session, state.pending);
+    const types = await this.#readTypes(session, state, staged?.records);
     const tree = await readTree(session, {
       root,
       shouldRead: (name) => isRelevantToPrefix(name, prefix),
       signal: this.#signal,
     });
-    return { state, staged, tree };
+    return { state, staged: staged?.changes ?? [], tree, types };
+  }
+
+  async #readTypes(
+    session: ZooKeeperSession,
+    state: VersionedState,
+    staged?: readonly StagedRecord[],
+  ): Promise<StoredTypes> {
+    const { root, prefix } = this.#range;
+    const apps = prefix === undefined ? undefined : new Set(listPrefixes(prefix).map(appOf));
+    return new StoredTypes(await readTypeRecords(session, { root, state, apps, staged }));
   }
 
   async #readChanged(
     session: ZooKeeperSession,
-    { tree }: Snapshot,
+    { tree, ...earlier }: Snapshot,
     state: VersionedState,
     keys: readonly string[],
   ): Promise<Snapshot> {
@@ -116,14 +137,24 @@ export class ConfigurationReader {
       shouldRead: (name) => names.has(name),
       signal: this.#signal,
     });
-    return { state, staged: [], tree: tree.withReplacedNodes(names, newer) };
+    const hasSameTypes = state.typesRevision === earlier.state.typesRevision;
+    const types = hasSameTypes ? earlier.types : await this.#readTypes(session, state);
+    return { state, staged: [], types, tree: tree.withReplacedNodes(names, newer) };
   }
 }
 
+const hasDeniedNodes = ({ tree, types }: Snapshot): boolean => tree.denied.length + types.records.denied.length > 0;
+
 /** Combines the tree with the values of a change that is committed but not yet written to its znodes. Pure. */
-function configurationOf({ state, tree, staged }: Snapshot, prefixes: Prefixes | undefined): Configuration {
+function configurationOf({ state, tree, staged, types }: Snapshot, prefixes: Prefixes | undefined): Configuration {
   const keys = new Map<string, ConfigurationKey>();
-  for (const [key, { path, data, stat }] of tree.keys()) {
+  const findDeniedTypes = (key: string): string | undefined => {
+    const name = types.findDeniedRecord(key);
+    return name === undefined ? undefined : recordPath(tree.root, name);
+  };
+  for (const [key, node] of tree.keys()) {
+    const { path, data, stat } = node;
+    const type = types.typeOf(key, node, data);
     keys.set(key, {
       key,
       path,
@@ -132,6 +163,8 @@ function configurationOf({ state, tree, staged }: Snapshot, prefixes: Prefixes |
       mtime: stat.mtime,
       identity: tree.identify(key),
       isEphemeral: tree.isEphemeral(key),
+      type,
+      deniedTypes: type === undefined ? findDeniedTypes(key) : undefined,
     });
   }
   for (const change of staged) {
@@ -146,7 +179,8 @@ function configurationOf({ state, tree, staged }: Snapshot, prefixes: Prefixes |
     const node = tree.find(key) ?? tree.nodesNamed(key)[0];
     const path = node?.path ?? tree.locate(key).path;
     const version = node ? node.stat.version + 1 : 0;
-    keys.set(key, { key, path, value: Buffer.from(value), version, mtime: state.at ?? '' });
+    const type = types.typeOf(key, node, value);
+    keys.set(key, { key, path, value: Buffer.from(value), version, mtime: state.at ?? '', type });
   }
   const selected = [...keys].filter(
     ([key]) => prefixes === undefined || listPrefixes(prefixes).some((prefix) => isBelow(prefix, key)),
@@ -155,6 +189,19 @@ function configurationOf({ state, tree, staged }: Snapshot, prefixes: Prefixes |
     root: tree.root,
     revision: state.revision,
     keys: new Map(selected.sort(([a], [b]) => compare(a, b))),
+    collections: selectCollections(types, tree, prefixes),
     denied: tree.denied,
   };
+}
+
+/** Leaves out a list that is itself a prefix, because the names of its elements are not below it. */
+function selectCollections(types: StoredTypes, tree: KeyTree, prefixes: Prefixes | undefined): Collections {
+  const isSelected = (name: string): boolean =>
+    prefixes === undefined || listPrefixes(prefixes).some((prefix) => name !== prefix && isBelow(prefix, name));
+  const collections = new Map<string, CollectionType>();
+  for (const name of [...types.collections.keys()].filter(isSelected).sort(compare)) {
+    const type = types.collectionTypeOf(name, tree);
+    if (type) collections.set(name, type);
+  }
+  return collections;
 }

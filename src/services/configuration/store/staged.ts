@@ -1,7 +1,8 @@
 /**
  * Stages a change that is too large for one transaction, so that it can then be committed ("decided") as a whole. Each
  * znode below `staged/<change>` contains some of the keys: a line of JSON with keys and lengths, followed by the
- * values. Values with different ACLs are in different znodes, each with the ACL of its values.
+ * values. Values with different ACLs are in different znodes, each with the ACL of its values. A record of types is
+ * staged like a key, under its name with a leading slash.
  */
 import { hasReason } from '../../../errors.js';
 import {
@@ -10,6 +11,7 @@ import {
   listChildNames,
   unlessMissing,
   type AclEntry,
+  type TransactionStep,
   type ZooKeeperSession,
 } from '../../../zookeeper/index.js';
 import { removeTree } from '../../../znodes/index.js';
@@ -24,6 +26,20 @@ export interface StagedChange {
   readonly existed: boolean;
 }
 
+/** The new data of a record of types; null deletes it. */
+export interface StagedRecord {
+  readonly name: string;
+  readonly data: Uint8Array | null;
+  /** The staged znode, which has the ACL of the record. */
+  readonly source: string;
+}
+
+interface StagedContent {
+  readonly changes: readonly StagedChange[];
+  readonly records: readonly StagedRecord[];
+  readonly denied: readonly string[];
+}
+
 export interface StagedPart {
   readonly data: Buffer;
   readonly acl: readonly AclEntry[];
@@ -33,6 +49,14 @@ export interface StagedPart {
 const MAX_PART_FRACTION = 0.75;
 /** The bytes that each key needs in the JSON header, besides its name. */
 const KEY_OVERHEAD_BYTES = 24;
+
+/** Returns the staged form of a step that writes a record of types. Pure. */
+export function stageRecord(step: TransactionStep): StagedChange {
+  const key = step.path.slice(step.path.lastIndexOf('/'));
+  return { key, value: 'data' in step ? step.data : null, existed: step.kind !== 'create' };
+}
+
+const isRecord = ({ key }: StagedChange): boolean => key.startsWith('/');
 
 /** Packs changes into as few nodes as they fit in. Pure. */
 export function packChanges(
@@ -81,16 +105,17 @@ export function unpackChanges(data: Buffer): StagedChange[] {
 /**
  * Reads the staged values of a change, except unreadable ones. Returns none if the change no longer exists.
  */
-export async function readStaged(
-  session: ZooKeeperSession,
-  change: string,
-): Promise<{ readonly changes: readonly StagedChange[]; readonly denied: readonly string[] }> {
+export async function readStaged(session: ZooKeeperSession, change: string): Promise<StagedContent> {
   const folder = joinPath(STAGED_PATH, change);
   const denied: string[] = [];
+  const records: StagedRecord[] = [];
   const read = async (name: string): Promise<StagedChange[]> => {
     const path = joinPath(folder, name);
     try {
-      return unpackChanges((await session.get(path)).data);
+      const changes = unpackChanges((await session.get(path)).data);
+      for (const { key, value } of changes.filter(isRecord))
+        records.push({ name: key.slice(1), data: value, source: path });
+      return changes.filter((change) => !isRecord(change));
     } catch (error) {
       if (hasReason(error, 'no-auth')) denied.push(path);
       else if (!hasReason(error, 'no-node')) throw error;
@@ -98,7 +123,7 @@ export async function readStaged(
     }
   };
   const changes = await Promise.all((await listChildNames(session, folder)).map(read));
-  return { changes: changes.flat(), denied };
+  return { changes: changes.flat(), records, denied };
 }
 
 /**

@@ -2,6 +2,7 @@
  * Stores the state of a configuration root in a znode outside the configuration. Every change updates the state, so
  * that a reader can detect a change that happened during its read. These znodes are below `/zkd/config`:
  * - `roots/<root>` is the state. Its format version also applies to the staged values of that root.
+ * - The children of the state are the records of the keys' types (`type-records.ts`).
  * - `staged/<change>` contains the values of a change that is too large for one transaction.
  * - `changers/<change>` is an ephemeral znode of the process that may still commit ("decide") that change.
  */
@@ -24,6 +25,8 @@ export interface RecentChange {
 export interface RootState {
   /** A number that increases with each change by zkd. It is 0 before the first change. */
   readonly revision: number;
+  /** The revision that has last changed a record of types, or 0. */
+  readonly typesRevision: number;
   /** Who made the last change, and when (ISO 8601, UTC); null before the first. */
   readonly by: string | null;
   readonly at: string | null;
@@ -43,11 +46,13 @@ export interface VersionedState extends RootState {
   readonly version: number | null;
   /** The zxid of the last change, or 0 before the first. Later changes have greater zxids. */
   readonly zxid: bigint;
+  /** Whether there are records of types. */
+  readonly hasTypes: boolean;
 }
 
 /** Version of the state format. */
-const FORMAT_VERSION = 1;
-const INITIAL_STATE: RootState = { revision: 0, by: null, at: null, pending: null, recent: [] };
+const FORMAT_VERSION = 2;
+const INITIAL_STATE: RootState = { revision: 0, typesRevision: 0, by: null, at: null, pending: null, recent: [] };
 /** The maximum number of changes that the state lists. */
 export const MAX_RECENT_CHANGES = 32;
 /** The maximum total length of the keys that the state lists for one recent change. */
@@ -63,9 +68,9 @@ export async function readState(session: ZooKeeperSession, root: string): Promis
   const path = statePath(root);
   await session.sync(path);
   const node = await unlessMissing(session.get(path));
-  if (!node) return { ...INITIAL_STATE, version: null, zxid: 0n };
+  if (!node) return { ...INITIAL_STATE, version: null, zxid: 0n, hasTypes: false };
   const { data, stat } = node;
-  return { ...parseState(path, data), version: stat.version, zxid: BigInt(stat.mzxid) };
+  return { ...parseState(path, data), version: stat.version, zxid: BigInt(stat.mzxid), hasTypes: stat.numChildren > 0 };
 }
 
 /**
@@ -73,11 +78,11 @@ export async function readState(session: ZooKeeperSession, root: string): Promis
  * zkd cannot tell whether a change is pending. Pure.
  */
 export function parseState(path: string, data: Uint8Array): RootState {
-  const { version, revision, by, at, pending, recent, ...unknown } = parseStoredObject(data) ?? {};
+  const { version, revision, typesRevision = 0, by, at, pending, recent, ...unknown } = parseStoredObject(data) ?? {};
   const newer = newerFormatError(`Znode "${path}"`, { version, known: FORMAT_VERSION }, { path });
   if (newer) throw newer;
   if (Number.isInteger(revision) && Array.isArray(recent))
-    return { revision, by, at, pending, recent, unknown } as RootState;
+    return { revision, typesRevision, by, at, pending, recent, unknown } as RootState;
   throw new ZkdError('failure', `Znode "${path}" has data that zkd did not write`, {
     details: { path },
     // Do not suggest deleting the node, because it may refer to a change that is decided but not written yet.
@@ -85,8 +90,10 @@ export function parseState(path: string, data: Uint8Array): RootState {
   });
 }
 
-export const formatState = ({ revision, by, at, pending, recent, unknown }: RootState): Buffer =>
-  Buffer.from(JSON.stringify({ ...unknown, version: FORMAT_VERSION, revision, at, by, pending, recent }));
+export const formatState = ({ revision, typesRevision, by, at, pending, recent, unknown }: RootState): Buffer =>
+  Buffer.from(
+    JSON.stringify({ ...unknown, version: FORMAT_VERSION, revision, typesRevision, at, by, pending, recent }),
+  );
 
 export interface Change {
   readonly id: string;
@@ -94,14 +101,16 @@ export interface Change {
   readonly by: string;
   /** Whether the change is only committed now, and written to its znodes later. */
   readonly isStaged: boolean;
+  readonly changesTypes: boolean;
 }
 
 /** Returns the state after a change. */
-export function nextState(state: RootState, { id, keys, by, isStaged }: Change): RootState {
+export function nextState(state: RootState, { id, keys, by, isStaged, changesTypes }: Change): RootState {
   const { revision, recent, unknown = {} } = state;
   const isShort = keys.reduce((length, key) => length + key.length + 3, 0) <= MAX_KEY_LIST_LENGTH;
   return {
     revision: revision + 1,
+    typesRevision: changesTypes ? revision + 1 : state.typesRevision,
     by,
     at: new Date().toISOString(),
     pending: isStaged ? id : null,

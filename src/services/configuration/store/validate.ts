@@ -1,12 +1,10 @@
 /** Validates a change before anything is written. */
-import { MAX_TRANSACTION_BYTES, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { MAX_TRANSACTION_BYTES, type TransactionStep, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { checkFits } from './decide.js';
 import type { KeyChange } from './plan.js';
-import { readPlan, type PreparedPlan } from './prepare.js';
 import { countFitting, findCapacity, tooLargeError } from './transaction-size.js';
 
-export interface ValidPlan {
-  readonly prepared: PreparedPlan;
+export interface PlanSize {
   /** The number of bytes that fit into a transaction. */
   readonly capacity: number;
   /** Whether the steps need more than one transaction. */
@@ -25,16 +23,14 @@ export async function checkSizes(session: ZooKeeperSession, changes: readonly Ke
   }
 }
 
-/** Plans the changes, and rejects if they conflict with the stored keys or are too many for the servers. */
-export async function validatePlan(
+/** Determines how the steps are written, and rejects with `usage` if they are too many for the servers. */
+export async function measureSteps(
   session: ZooKeeperSession,
   root: string,
-  changes: readonly KeyChange[],
-): Promise<ValidPlan> {
-  const prepared = await readPlan(session, root, changes);
-  const { steps } = prepared.plan;
+  steps: readonly TransactionStep[],
+): Promise<PlanSize> {
   const capacity = await findCapacity(session, steps);
   const isStaged = countFitting(steps, session.chroot, capacity) < steps.length;
   if (isStaged) await checkFits(session, root, steps);
-  return { prepared, capacity, isStaged };
+  return { capacity, isStaged };
 }

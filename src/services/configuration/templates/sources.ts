@@ -162,7 +162,13 @@ class SourcesWatcher {
   }
 }
 
-const emptyConfiguration = (root: string): Configuration => ({ root, revision: 0, keys: new Map(), denied: [] });
+const emptyConfiguration = (root: string): Configuration => ({
+  root,
+  revision: 0,
+  keys: new Map(),
+  collections: new Map(),
+  denied: [],
+});
 
 function servicesOf(registrations: readonly Registration[]): Sources['services'] {
   const services = new Map<string, ServiceInstance[]>();

@@ -14,6 +14,7 @@ const stored = (...keys: string[]): Configuration => ({
   root: '/config',
   denied: [],
   revision: 1,
+  collections: new Map(),
   keys: new Map(
     keys.map((key, index) => [key, { key, value: Buffer.from(String(index)), version: 0 } as ConfigurationKey]),
   ),

@@ -139,7 +139,7 @@ describe('a file', () => {
   });
 });
 
-describe('an exported file', () => {
+describe('a YAML file of keys without types', () => {
   it('is nested, and has numbers without quotes', async () => {
     const values = {
       'shop/db.url': 'x',
@@ -148,7 +148,7 @@ describe('an exported file', () => {
       'shop/on': 'true',
       'shop,prod/on': 'no',
     };
-    const given = new Map(Object.entries(values).map(([key, value]) => [key, Buffer.from(value)]));
+    const given = new Map(Object.entries(values).map(([key, value]) => [key, { value: Buffer.from(value) }]));
     expect(await formatYaml(given)).toBe(
       'shop:\n  db:\n    url: x\n    port: 5432\n    zip: "010"\n  "on": true\nshop,prod:\n  "on": "no"\n',
     );
@@ -156,7 +156,7 @@ describe('an exported file', () => {
 
   it('has no characters that other parsers treat as line breaks', async () => {
     for (const end of ['\u0085', '\u2028', '\u2029'])
-      expect(await formatYaml(new Map([['shop/a', Buffer.from(`x${end}y`)]]))).toContain('!!binary');
+      expect(await formatYaml(new Map([['shop/a', { value: Buffer.from(`x${end}y`) }]]))).toContain('!!binary');
   });
 
   it('is read back unchanged, whatever its keys and values contain', async () => {
@@ -197,7 +197,8 @@ describe('an exported file', () => {
         fc.uniqueArray(fc.tuple(key, value), { minLength: 1, selector: ([name]) => name }),
         async (entries) => {
           const values = new Map<string, FileValue>(entries);
-          const read = await parseYaml(Buffer.from(await formatYaml(values)), 'x');
+          const keys = new Map(entries.map(([name, bytes]) => [name, { value: bytes }]));
+          const read = await parseYaml(Buffer.from(await formatYaml(keys, { isExport: true })), 'x');
           expect(new Map([...read.values].sort())).toEqual(new Map([...values].sort()));
         },
       ),

@@ -1,0 +1,147 @@
+/**
+ * Reads and formats the records of types, which are the children of a root's state. Each has some of the types of one
+ * scope: those keys of an application that have the same ACL. Its name is `APP.SCOPE.ID`, where SCOPE is a digest.
+ */
+import { hash, randomBytes } from 'node:crypto';
+import { hasReason, ZkdError } from '../../../errors.js';
+import { isObject, newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
+import { joinPath, listChildNames, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import type { StagedRecord } from './staged.js';
+import { ROOTS_PATH, statePath, type VersionedState } from './state.js';
+import { isCollectionType, type CollectionType, type ValueType } from './types.js';
+
+/** What is stored about a key or a collection. Many of them share one such object. */
+export interface StoredType {
+  readonly type: ValueType | CollectionType;
+  /** For a collection, the number of parts in the name of the nearest folder above it that has a znode. */
+  readonly anchor?: number;
+  /** When the type was stored. It does not apply to a znode that was created later. */
+  readonly zxid: bigint;
+}
+
+export interface TypeGroup extends StoredType {
+  readonly keys: readonly string[];
+}
+
+export interface TypeRecord {
+  readonly name: string;
+  readonly version: number;
+  readonly size: number;
+  /** The key or folder whose ACL the record has; null for the keys that are open to everyone. */
+  readonly scope: string | null;
+  readonly groups: readonly TypeGroup[];
+}
+
+export interface TypeRecords {
+  readonly readable: readonly TypeRecord[];
+  /** The names of the records that the session has no permission to read. */
+  readonly denied: readonly string[];
+}
+
+const FORMAT_VERSION = 1;
+/** Stands for the zxid of a record's next write. It is stored as null. */
+export const NEXT_ZXID = 2n ** 64n;
+const VALUE_TYPES: readonly unknown[] = ['string', 'number', 'boolean', 'null'];
+
+export const recordPath = (root: string, name: string): string => joinPath(statePath(root), name);
+
+/** Returns the start of the names of a scope's records. The digest hides the name of a secret folder. */
+export const recordPrefixOf = (app: string, scope: string | null): string =>
+  `${app}.${scope === null ? 'open' : hash('sha256', scope).slice(0, 12)}.`;
+
+export const newRecordName = (prefix: string): string => `${prefix}${randomBytes(4).toString('hex')}`;
+
+export const appOfRecord = (name: string): string => name.split('.', 1).join('');
+
+/**
+ * Returns an id that changes when the records are copied to other znodes, as in an import. The zxids in a copy say
+ * nothing about the copied keys.
+ */
+export async function readOrigin(session: ZooKeeperSession): Promise<string> {
+  const stat = await session.exists(ROOTS_PATH).catch((error: unknown) => {
+    if (!hasReason(error, 'no-auth')) throw error;
+  });
+  return stat?.czxid ?? '';
+}
+
+export interface RecordsRequest {
+  readonly root: string;
+  readonly state: VersionedState;
+  /** The applications whose records are read. By default, all are read. */
+  readonly apps?: ReadonlySet<string>;
+  /** The records of a change that is committed, but not yet written. They replace the stored ones. */
+  readonly staged?: readonly StagedRecord[];
+}
+
+/** Reads the records of a root. Rejects with `refused` if a newer zkd has written one. */
+export async function readTypeRecords(
+  session: ZooKeeperSession,
+  { root, state, apps, staged = [] }: RecordsRequest,
+): Promise<TypeRecords> {
+  if (!state.hasTypes && staged.length === 0) return { readable: [], denied: [] };
+  const [storedNames, origin] = await Promise.all([listChildNames(session, statePath(root)), readOrigin(session)]);
+  const stagedData = new Map(staged.map(({ name, data }) => [name, data]));
+  const denied: string[] = [];
+  const read = async (name: string): Promise<TypeRecord[]> => {
+    const path = recordPath(root, name);
+    const pending = stagedData.get(name);
+    if (pending === null) return [];
+    if (pending) return [{ name, version: 0, ...parseRecord(path, pending, { origin, zxid: NEXT_ZXID }) }];
+    try {
+      const { data, stat } = await session.get(path);
+      return [{ name, version: stat.version, ...parseRecord(path, data, { origin, zxid: BigInt(stat.mzxid) }) }];
+    } catch (error) {
+      if (hasReason(error, 'no-auth')) denied.push(name);
+      else if (!hasReason(error, 'no-node')) throw error;
+      return [];
+    }
+  };
+  const names = [...new Set([...storedNames, ...stagedData.keys()])];
+  const records = await Promise.all(names.filter((name) => apps?.has(appOfRecord(name)) ?? true).map(read));
+  return { readable: records.flat(), denied };
+}
+
+interface FormattedGroup extends Omit<TypeGroup, 'zxid'> {
+  readonly zxid: string | null;
+}
+
+function parseRecord(
+  path: string,
+  data: Uint8Array,
+  current: { readonly origin: string; readonly zxid: bigint },
+): Omit<TypeRecord, 'name' | 'version'> {
+  const { version, origin, scope, groups } = parseStoredObject(data) ?? {};
+  const newer = newerFormatError(`Znode "${path}"`, { version, known: FORMAT_VERSION }, { path });
+  if (newer) throw newer;
+  if (!Array.isArray(groups) || !groups.every(isFormattedGroup)) {
+    throw new ZkdError('failure', `Znode "${path}" has data that zkd did not write`, {
+      details: { path },
+      suggestions: [cmd`zkd znode get ${path}`],
+    });
+  }
+  const zxidOf = ({ zxid }: FormattedGroup): bigint => {
+    if (origin !== current.origin) return NEXT_ZXID;
+    return zxid === null ? current.zxid : BigInt(zxid);
+  };
+  return {
+    size: data.length,
+    scope: typeof scope === 'string' ? scope : null,
+    groups: groups.map((group) => ({ ...group, zxid: zxidOf(group) })),
+  };
+}
+
+function isFormattedGroup(group: unknown): group is FormattedGroup {
+  if (!isObject(group)) return false;
+  const { type, zxid, keys } = group;
+  const hasType = VALUE_TYPES.includes(type) || isCollectionType(String(type));
+  const hasZxid = zxid === null || (typeof zxid === 'string' && /^0x[\da-f]+$/.test(zxid));
+  return hasType && hasZxid && Array.isArray(keys) && keys.every((key) => typeof key === 'string');
+}
+
+export function formatRecord({ scope, groups }: Pick<TypeRecord, 'scope' | 'groups'>, origin: string): Buffer {
+  const formatted = groups.map(({ type, anchor, zxid, keys }): FormattedGroup => {
+    return { type, anchor, zxid: zxid === NEXT_ZXID ? null : `0x${zxid.toString(16)}`, keys };
+  });
+  return Buffer.from(JSON.stringify({ version: FORMAT_VERSION, origin, scope, groups: formatted }));
+}
