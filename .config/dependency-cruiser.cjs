@@ -144,7 +144,7 @@ module.exports = {
         path: '^src',
         pathNot: [
           '^src/services/registry/ownership/',
-          '^src/cluster/(observe/app-containers|actions/lifecycle/run-dependents)\\.ts$',
+          '^src/cluster/(observe/app-containers|actions/lifecycle/run-(dependents|volumes))\\.ts$',
         ],
       },
       to: { path: OWNER_LABELS },
