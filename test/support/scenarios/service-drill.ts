@@ -575,10 +575,17 @@ class Round implements ServiceRoundResult {
       hasChanged ||= !isReading;
       if (isReading) await this.#execute(command);
       else if (command[1] === 'agent') await this.#followAgentAdvice();
+      else if (suggestion.startsWith('zkd cluster start')) await this.#followStartAdvice(command);
       else if (command.includes('--undo')) await this.#achieve(command, undone);
       else await this.#succeed(command);
     }
     return hasChanged;
+  }
+
+  /** On fakes, zkd cannot start an agent by itself, so the command suggests the user's own. */
+  async #followStartAdvice(command: readonly string[]): Promise<void> {
+    const warnings = warningsOf(await this.#succeed(command));
+    if (warnings.some((line) => line.includes('zkd containers agent'))) await this.#followAgentAdvice();
   }
 
   async #followAgentAdvice(): Promise<void> {
