@@ -574,20 +574,14 @@ class Round implements ServiceRoundResult {
       const isReading = /^zkd \w+ (ls|status|logs)\b/.test(suggestion);
       hasChanged ||= !isReading;
       if (isReading) await this.#execute(command);
-      else if (command[1] === 'agent') await this.#followAgentAdvice();
-      else if (suggestion.startsWith('zkd cluster start')) await this.#followStartAdvice(command);
+      else if (/^zkd (containers agent|cluster start)\b/.test(suggestion)) await this.#followAgentAdvice();
       else if (command.includes('--undo')) await this.#achieve(command, undone);
       else await this.#succeed(command);
     }
     return hasChanged;
   }
 
-  /** On fakes, zkd cannot start an agent by itself, so the command suggests the user's own. */
-  async #followStartAdvice(command: readonly string[]): Promise<void> {
-    const warnings = warningsOf(await this.#succeed(command));
-    if (warnings.some((line) => line.includes('zkd containers agent'))) await this.#followAgentAdvice();
-  }
-
+  /** Starts the drill's own agent, because it could not stop or kill an automatic one. */
   async #followAgentAdvice(): Promise<void> {
     expect(this.#agent, 'zkd suggests an agent, but one is running').toBeUndefined();
     await this.#startAgent();
