@@ -96,7 +96,7 @@ export {
   type SessionDump,
 } from './session-reports.js';
 export { checkDepth } from './depth-limit.js';
-export { checkPath, isWithin, joinPath, KEEPER_ROOT, nodeName, parentPath } from './paths.js';
+export { checkPath, isValidPath, isWithin, joinPath, KEEPER_ROOT, nodeName, parentPath } from './paths.js';
 export { readNextSequence } from './next-sequence.js';
 export { isRejectedByKeeper } from './unanswered-words.js';
 

@@ -27,6 +27,8 @@ export function checkPath(path: string): string {
   });
 }
 
+export const isValidPath = (path: string): boolean => findPathProblem(path) === undefined;
+
 const NOT_ABSOLUTE = 'it does not start with "/"';
 
 function findPathProblem(path: string): string | undefined {

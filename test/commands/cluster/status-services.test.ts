@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
 import { readServicesStatus, type ServicesStatus } from '../../../src/services/status/index.js';
+import { agentLeasePath } from '../../../src/services/registry/index.js';
 import { FakeAgentProcesses } from '../../fakes/fake-agent-processes.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
@@ -91,6 +92,12 @@ describe('with an agent', () => {
     const registries = [{ session, root: '/docker', identity: { cluster: 'zk' } }];
     const status = await readServicesStatus({ engine: world.engine, registries, services: ['worker'] });
     expect(status).toMatchObject({ services: [{ name: 'worker' }], problems: [] });
+  });
+
+  it.each(['//', '/a/../b', '/a\0'])('ignores the invalid root %j of an agent', async (root) => {
+    const { id } = await world.engine.identify();
+    world.znodes.put(agentLeasePath(id, root));
+    expect(await readStatus()).toMatchObject({ exitCode: 0 });
   });
 
   it('counts an instance that has only a record', async () => {

@@ -1,7 +1,7 @@
 /** Finds the registries that the agents of an engine have used. */
 import { hasCode } from '../../../errors.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
-import { joinPath, listChildNames, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { isValidPath, joinPath, listChildNames, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { decodeName, encodeName } from '../records/registry-paths.js';
 import { AGENTS_PATH } from './leader-lease.js';
 
@@ -11,5 +11,5 @@ export async function listAgentRoots(session: ZooKeeperSession, engineId: string
   const nodes = await listChildNames(session, joinPath(AGENTS_PATH, encodeName(engineId))).catch(
     ignoreError('The labels name most roots', { only, fallback: [] }),
   );
-  return nodes.map(decodeName).filter((root) => root.startsWith('/'));
+  return nodes.map(decodeName).filter(isValidPath);
 }
