@@ -3,12 +3,12 @@ import { readInternalAccess } from '../../cluster/index.js';
 import type { ContainerSummary } from '../../engine/index.js';
 import { isInterruption, messageOf } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
-import { advice, cmd, type Advice } from '../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { AgentStore, identifyEngine, startDetachedAgent } from '../../services/registry/detached/index.js';
 import {
-  DEFAULT_ROOT,
   findAgent,
   findObstacleToRepeat,
+  rootFlags,
   startAgentCommand,
   type AgentPresence,
 } from '../../services/registry/index.js';
@@ -83,11 +83,15 @@ async function checkAgent(check: Check, host: AgentHost): Promise<AgentPresence>
   }
   const store = new AgentStore(host.context.env, await host.context.loadAgentProcesses());
   const findServers = async (): Promise<readonly ServerAddress[]> => (await host.targets.connect(check.target)).servers;
-  const { agent, isReconnecting, stranded } = await findLiveAgent(
+  const { agent, isReconnecting, stranded, outdated } = await findLiveAgent(
     { ...check, cluster },
     { ...host, engine, store, findServers },
   );
-  for (const { pid } of stranded) host.output.printWarningOnce(describeStranded(pid, root, cluster));
+  const stop = cmd`zkd containers agent --stop ${rootFlags(root)} --cluster ${cluster}`;
+  const suggestRestart = (pid: number, cause: string): void =>
+    host.output.printWarningOnce(advice`Your agent (process ${pid}) ${cause}. Start it again after: ${stop}`);
+  for (const { pid } of stranded) suggestRestart(pid, 'was started before the ports of the ensemble changed');
+  if (outdated) suggestRestart(outdated.pid, 'was started by an earlier release of zkd');
   if (agent.state !== 'absent' || isReconnecting) return agent;
   const { network, isOnSwarm } = await readInternalAccess(engine, cluster);
   // Stored rules select the containers themselves, on whichever network.
@@ -105,12 +109,6 @@ async function checkAgent(check: Check, host: AgentHost): Promise<AgentPresence>
     host,
   );
   return agent;
-}
-
-function describeStranded(pid: number, root: string, cluster: string): Advice {
-  const rootFlag = root === DEFAULT_ROOT ? [] : ['--root', root];
-  const stop = cmd`zkd containers agent --stop ${rootFlag} --cluster ${cluster}`;
-  return advice`Your agent (process ${pid}) was started before the ports of the ensemble changed. Start it again after: ${stop}`;
 }
 
 function canStart({ context, targets }: AgentHost, { processes }: AgentStore): boolean {

@@ -34,6 +34,8 @@ interface LiveAgent {
   readonly isReconnecting: boolean;
   /** The detached agents of the user that were started with ports which the ensemble no longer has. */
   readonly stranded: readonly DetachedAgent[];
+  /** The detached agent of the user, if it has the lease and an earlier release has started it. */
+  readonly outdated: DetachedAgent | undefined;
 }
 
 export async function findLiveAgent(query: AgentQuery, context: QueryContext): Promise<LiveAgent> {
@@ -58,6 +60,9 @@ export async function findLiveAgent(query: AgentQuery, context: QueryContext): P
   }
   const [{ id }] = await Promise.all([engine.identify(), session.sync('/')]);
   let agent = await findAgent(session, id, root);
+  // An earlier release cannot read the labels of new replicas, and writes a balancer's old configuration back.
+  const outdated = current.find(({ pid }) => agent.state === 'running' && pid === agent.earlierVersionPid);
+  if (outdated && isReplaceable(outdated)) await stopWithoutRelease(outdated, store.processes);
   if (mayReplace && agent.state === 'running' && agent.isInBackground) {
     // The lease of a killed agent lasts until its session expires, even across a restart of the servers.
     await removeBackgroundHolders(session, agentLeasePath(id, root), (holder) => !store.mayBeRunning(holder)).catch(
@@ -68,7 +73,8 @@ export async function findLiveAgent(query: AgentQuery, context: QueryContext): P
   // An agent that has lost its lease may have an outdated login, or be in a long pause between its attempts.
   const stuck = agent.state === 'absent' ? current.filter(({ status }) => status !== 'starting') : [];
   for (const local of stuck.filter(isReplaceable)) await stopWithoutRelease(local, store.processes);
-  return { agent, isReconnecting: !current.every(isReplaceable), stranded };
+  const isReconnecting = !current.every(isReplaceable);
+  return { agent, isReconnecting, stranded, outdated: outdated?.isAutomatic ? undefined : outdated };
 }
 
 /** The hosts are not compared, because they depend on how a command reaches the engine. */

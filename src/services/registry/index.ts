@@ -86,7 +86,7 @@ export {
   type RegisteredInstance,
 } from './agent/register.js';
 export { readRegistry, type RegistryView } from './records/read-registry.js';
-export { DEFAULT_ROOT } from './ownership/default-root.js';
+export { DEFAULT_ROOT, rootFlags } from './ownership/default-root.js';
 export { encodeName, servicePath } from './records/registry-paths.js';
 export { observeContainers } from './agent/follow-engine.js';
 export { chooseInstance, findShortage, STRATEGIES, selectUsable } from './records/resolve.js';

@@ -1,7 +1,7 @@
 /** What the checks for problems know about a registry, and the parts that their messages share. Pure. */
 import { isUp } from '../../engine/index.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
-import { DEFAULT_ROOT, startAgentCommand } from '../registry/index.js';
+import { rootFlags, startAgentCommand } from '../registry/index.js';
 import type { BalancerFacts } from './balancers.js';
 import type { FileFacts } from './files.js';
 import type { RegistryFacts } from './read-registry.js';
@@ -33,7 +33,7 @@ export function formatNames(names: readonly string[]): string {
 
 /** Returns the flags that select the registry, apart from its ensemble. */
 export function registryFlags({ root, connect }: RegistryFacts, rootFlag = '--root'): string[] {
-  return [...(root === DEFAULT_ROOT ? [] : [rootFlag, root]), ...(connect === undefined ? [] : ['--connect', connect])];
+  return [...rootFlags(root, rootFlag), ...(connect === undefined ? [] : ['--connect', connect])];
 }
 
 export function suggestAgent({ agentView, view, identity, session, replicas, root, connect }: RegistryFacts): Advice {

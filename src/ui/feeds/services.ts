@@ -2,7 +2,7 @@
 import { describeEmptyRegistry } from '../../cli/render/services/empty-registry.js';
 import { listContainers, needsAgent } from '../../cli/shared/container-listing.js';
 import { listBalancers } from '../../services/balancer/index.js';
-import { DEFAULT_ROOT, viewEngine, type LocalLookups } from '../../services/registry/index.js';
+import { rootFlags, viewEngine, type LocalLookups } from '../../services/registry/index.js';
 import type { UiContext } from '../context.js';
 import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -43,7 +43,7 @@ async function readInstances(service: string | undefined, stopped: StoppedContai
 /** The argument is the selected service, or empty for all services. */
 export const instancesFeed = {
   command(service: string, { registry }: UiContext) {
-    const rootFlag = registry === DEFAULT_ROOT ? [] : ['--root', registry];
+    const rootFlag = rootFlags(registry);
     return cmd`zkd containers ls ${service === '' ? [] : [service]} --all ${rootFlag}`;
   },
   follow(service: string, context: FeedContext) {

@@ -3,7 +3,7 @@ import { memberClusterOf, networkName, readRecord } from '../../../cluster/index
 import { isUp, type ContainerSummary } from '../../../engine/index.js';
 import { advice, cmd, withFallback, type Advice } from '../../../runtime/text/suggestion.js';
 import { readEnsembleBalancer } from '../ownership/balancer-names.js';
-import { DEFAULT_ROOT } from '../ownership/default-root.js';
+import { DEFAULT_ROOT, rootFlags } from '../ownership/default-root.js';
 import { readOwner } from '../ownership/owner.js';
 import { RUN_LABEL } from '../ownership/run-label.js';
 import { filterFlags, isFilterTerm, networkFilter, type ContainerFilter } from '../records/container-filter.js';
@@ -60,7 +60,7 @@ function ownAgentCommand({ stored }: AgentPresence, missing: MissingAgent): Advi
     '--detach',
     ...filterFlags(filter),
     ...customFlags.flatMap((name) => [`--${name}`, PLACEHOLDERS[name]]),
-    ...(root === DEFAULT_ROOT ? [] : ['--root', root]),
+    ...rootFlags(root),
   ];
   return cmd`zkd containers agent ${flags} ${targetFlags}`;
 }

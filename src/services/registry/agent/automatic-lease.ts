@@ -86,6 +86,12 @@ export async function removeBackgroundHolders(
   }
 }
 
+/** Returns the process id of a holder on this machine whose lease has an earlier version. */
+export function earlierVersionPidOf({ host, pid, version = 1 }: LeaseDetails): number | undefined {
+  const isEarlier = typeof version === 'number' && version < LEASE_VERSION;
+  return isEarlier && host === hostname() && typeof pid === 'number' ? pid : undefined;
+}
+
 /** Returns the process of a holder, if that is an automatic or detached agent of this machine. */
 export function localProcessOf(details: LeaseDetails): BackgroundHolder | undefined {
   const { host, pid, startedAt, namespace } = details;

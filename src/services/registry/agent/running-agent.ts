@@ -8,7 +8,7 @@ import { describeFilter, isSameFilter, readFilter, type ContainerFilter } from '
 import type { RegistrationRules } from '../records/desired-records.js';
 import { hasKnownServers, type RegistryIdentity } from '../ownership/identity.js';
 import { encodeName } from '../records/registry-paths.js';
-import { isAutomaticHolder, localProcessOf } from './automatic-lease.js';
+import { earlierVersionPidOf, isAutomaticHolder, localProcessOf } from './automatic-lease.js';
 import { AGENTS_PATH, agentLeasePath, readLeaseHolder } from './leader-lease.js';
 import { readStoredRules, type StoredRules } from './stored-rules.js';
 
@@ -35,6 +35,8 @@ export type AgentPresence = {
       readonly givesWay: boolean;
       /** Whether it is an automatic or detached agent, whose lease identifies its process. */
       readonly isInBackground: boolean;
+      /** If a background agent of this machine has this process id, an earlier release has started it. */
+      readonly earlierVersionPid?: number;
       readonly stored?: undefined;
     }
 );
@@ -92,6 +94,7 @@ export async function findAgent(
     filter: readFilter(details['filter']),
     givesWay: isAutomaticHolder(details),
     isInBackground: details['startedAt'] !== undefined,
+    earlierVersionPid: earlierVersionPidOf(details),
   };
 }
 

@@ -3,3 +3,6 @@
  * Curator's service discovery and of registrator.
  */
 export const DEFAULT_ROOT = '/docker';
+
+/** Returns the arguments that select a root in a suggested command. */
+export const rootFlags = (root: string, flag = '--root'): string[] => (root === DEFAULT_ROOT ? [] : [flag, root]);

@@ -28,6 +28,14 @@ beforeEach(async () => {
 const run = (line: string, env: Record<string, string> = {}) =>
   world.run(line, { agents, env: { XDG_STATE_HOME: folder, ...env } });
 
+/** Gives the lease to the first agent that the test has started. */
+async function putLease(details: object): Promise<void> {
+  const leasePath = agentLeasePath((await world.engine.identify()).id, '/docker');
+  world.znodes.put(`${leasePath}/turn-0000000000`, {
+    data: JSON.stringify({ host: hostname(), pid: 101, ...details }),
+  });
+}
+
 describe.each([
   RUN,
   'containers:restart web --timeout 50ms',
@@ -139,12 +147,19 @@ describe('an automatic agent', () => {
 
   it('is replaced once the client port has changed, and not before', async () => {
     await run(RUN);
-    const leasePath = agentLeasePath((await world.engine.identify()).id, '/docker');
-    const lease = JSON.stringify({ host: hostname(), pid: 101, startedAt: '1', isAutomatic: true });
-    world.znodes.put(`${leasePath}/turn-0000000000`, { data: lease });
+    await putLease({ startedAt: '1', isAutomatic: true, version: 3 });
     await run('cluster:up zk');
     expect([...agents.running]).toEqual([101]);
     await run('cluster:up zk --client-port 2281 --yes');
+    expect([...agents.running]).toEqual([102]);
+  });
+
+  it('is replaced if release 0.12.0 has started it, except in a dry run', async () => {
+    await run(RUN);
+    await putLease({ startedAt: '1', isAutomatic: true, version: 2 });
+    await run('lb:up web --image haproxy:2.6 --dry-run');
+    expect([...agents.running]).toEqual([101]);
+    await run('lb:up web --image haproxy:2.6');
     expect([...agents.running]).toEqual([102]);
   });
 
@@ -173,6 +188,17 @@ it("a change of the client port warns about the user's detached agent, and leave
   await run('containers:agent --detach');
   const { stderr } = await run('cluster:up zk --client-port 2281 --yes');
   expect(stderr).toMatch(/process 101.*zkd containers agent --stop --cluster zk$/m);
+  expect([...agents.running]).toEqual([101]);
+});
+
+it.each([
+  ['0.12.0', {}, true],
+  ['this release', { startedAt: '1', version: 3 }, false],
+])("the user's detached agent of %s keeps running, with a warning if it is outdated", async (_, lease, isOutdated) => {
+  await run('containers:agent --detach');
+  await putLease(lease);
+  const { stderr } = await run('lb:up web --image haproxy:2.6');
+  expect(/process 101.*earlier release.*zkd containers agent --stop --cluster zk$/m.test(stderr)).toBe(isOutdated);
   expect([...agents.running]).toEqual([101]);
 });
 
