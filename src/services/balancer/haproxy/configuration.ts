@@ -124,7 +124,9 @@ function frontendLines({ mode, certificate }: LiveSettings): string[] {
 }
 
 const COMMON_DEFAULTS = [
-  'timeout connect 1s',
+  // The kernel repeats an unanswered SYN after one second, when another container may have the address. HAProxy's own
+  // retry comes earlier than that, but after it has dropped the address of a stopped container.
+  'timeout connect 800ms',
   'timeout check 2s',
   'timeout queue 5s',
   'retries 3',
