@@ -184,11 +184,13 @@ describe('a temporary ensemble', () => {
     expect(await world.engine.listVolumes({})).toMatchObject([{ name: 'named' }]);
   });
 
-  it('names the volumes of its removed containers and those that it has reused, but no others', async () => {
+  it('names the volumes of its removed containers and those of an earlier run that it has used, but no others', async () => {
     await startRun('other');
     await succeed(`${RUN} --cluster other --volume others:/data web:1`);
-    await world.engine.createVolume('reused', {});
-    await succeed('containers:run --cluster ci --service db --port 80 --volume reused:/data web:1');
+    await succeed('containers:run --cluster other --service db --port 80 --volume reused:/data web:1');
+    await endRun('other');
+    await world.engine.createVolume('fixtures');
+    await succeed('containers:run --cluster ci --service db --port 80 --volume reused:/a --volume fixtures:/b web:1');
     await succeed('containers:run --cluster ci --service old --port 80 --volume early:/a --volume gone:/b web:1');
     await succeed('containers:rm old --cluster ci --force');
     await world.engine.removeVolume('gone');

@@ -1,5 +1,5 @@
 /** Tracks the named volumes of the containers of a `cluster run`, which outlive the run. */
-import { isAnonymousVolume, type ContainerSpec, type Engine, type VolumeMount } from '../../../engine/index.js';
+import type { ContainerSpec, Engine, VolumeMount } from '../../../engine/index.js';
 import { DEPENDENT_LABEL } from '../../model/owner-labels.js';
 import { ensembleNameOf } from './run-dependents.js';
 
@@ -15,10 +15,12 @@ export function withLabelledVolumes(spec: ContainerSpec): ContainerSpec {
   return { ...spec, mounts: spec.mounts.map(withLabel) };
 }
 
-/** Returns the named volumes that the run has created, and those among the volumes that its services have kept. */
+/**
+ * Returns the volumes that the run has created, and those of earlier runs that its services have used. A volume that
+ * the user has created is not a leftover.
+ */
 export async function findLeftVolumes(name: string, keptVolumes: readonly string[], engine: Engine): Promise<string[]> {
   const labelled = await engine.listVolumes({ labels: { [DEPENDENT_LABEL]: true } });
-  const created = labelled.filter(({ labels }) => ensembleNameOf(labels) === name).map((volume) => volume.name);
-  const volumes = new Set([...created, ...keptVolumes]);
-  return [...volumes].filter((volume) => !isAnonymousVolume(volume)).sort();
+  const left = labelled.filter((volume) => ensembleNameOf(volume.labels) === name || keptVolumes.includes(volume.name));
+  return left.map((volume) => volume.name).sort();
 }
