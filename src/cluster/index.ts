@@ -187,4 +187,5 @@ export {
   suggestServiceRemovals,
 } from './observe/app-containers.js';
 export { createPortCheck } from './placement/port-choice.js';
+export { DNS_OPTIONS } from './member/name-resolution.js';
 export { canSetDnsOptions } from './placement/dns-options.js';

@@ -71,8 +71,11 @@ export class FakeHaproxy {
     return this.#master(container).slots.map((slot) => {
       const { name } = slot;
       if (name === undefined) return slot;
-      const found = this.#findContainer(name);
-      const [network] = found?.state === 'running' ? found.networks.values() : [];
+      const [id = '', networkName] = name.split('.');
+      const found = this.#findContainer(id);
+      // Docker answers for a plain id with its address on the first shared network.
+      const [first = ''] = [...container.networks.keys()].filter((shared) => found?.networks.has(shared)).sort();
+      const network = found?.state === 'running' ? found.networks.get(networkName ?? first) : undefined;
       return { ...slot, address: network?.address ?? NO_ADDRESS };
     });
   }
@@ -182,7 +185,7 @@ function slotsIn(configuration: string): FakeSlot[] {
   return configuration.split('\n').flatMap((line): FakeSlot[] => {
     const [, , address = '', port = '', weight = ''] = /^ +server (\S+) (.+):(\d+) weight (\d+)$/.exec(line) ?? [];
     const [, name, namedPort = '', namedWeight = ''] =
-      /^ +server \S+ (\w+):(\d+) weight (\d+) init-addr /.exec(line) ?? [];
+      /^ +server \S+ (\S+):(\d+) weight (\d+) init-addr /.exec(line) ?? [];
     if (name !== undefined) return [{ name, address: NO_ADDRESS, port: namedPort, weight: namedWeight, isUsed: true }];
     if (address !== '') return [{ address: address.replace(/^\[(.*)\]$/, '$1'), port, weight, isUsed: true }];
     const [, first, last] = /^ +server-template s (\d+)-(\d+) /.exec(line) ?? [];

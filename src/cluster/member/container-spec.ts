@@ -13,7 +13,7 @@ import type { Settings } from '../model/settings.js';
 import { NON_HEAP_MEMORY_BYTES } from '../../runtime/java-memory.js';
 import { JAVA_SECURITY, ZOOKEEPER_UID } from './files.js';
 import { logLevelOptions } from './log-level.js';
-import { HOST_ALIASES, MEMBER_DNS_OPTIONS } from './name-resolution.js';
+import { DNS_OPTIONS, HOST_ALIASES } from './name-resolution.js';
 import { MIB } from '../../runtime/bytes.js';
 
 /**
@@ -120,7 +120,7 @@ export function memberContainerSpec(
     labels: memberLabels(record, member),
     network,
     networkAliases: networkNames(member, settings),
-    dnsOptions: MEMBER_DNS_OPTIONS,
+    dnsOptions: DNS_OPTIONS,
     ports: publishedPorts(member, settings),
     mounts: [...ownVolumes(member, record), ...settings.volume.map(toReadOnlyMount)],
     // Podman cannot set the owner of a tmpfs, so it is world-writable. Only ZooKeeper runs in the container.

@@ -15,7 +15,7 @@ import { publicFile, type ConfFile } from './files.js';
  * If `ndots` is set explicitly, Docker forwards no name without a dot. The value is Docker's default. These options
  * replace those in the machine's resolv.conf.
  */
-export const MEMBER_DNS_OPTIONS: readonly string[] = ['ndots:0'];
+export const DNS_OPTIONS: readonly string[] = ['ndots:0'];
 
 /** The file for the C library's variable `HOSTALIASES`, see hostname(7). */
 export const HOST_ALIASES = '/conf/zkd-host-aliases';

@@ -1,11 +1,11 @@
-import { describeBalancers, findBalancers, type BalancerSummary } from '../../services/balancer/index.js';
+import { describeBalancers, findBalancers, syncCommand, type BalancerSummary } from '../../services/balancer/index.js';
 import { describeUnattendedBalancers } from '../../cli/agent/unattended-balancers.js';
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import { engineFlags } from '../../cli/flags/target/engine.js';
 import { outputFlag } from '../../cli/flags/common/output.js';
 import { balancerList } from '../../cli/render/services/balancer.js';
 import { findRemote } from '../../servers/remotes/index.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 interface LsResult {
   readonly balancers: readonly BalancerSummary[];
@@ -33,6 +33,11 @@ export default class LbLs extends ZkdCommand<LsResult> {
       describeUnattendedBalancers(own, { targets: this.targets, signal: this.interruption() }),
     ]);
     for (const warning of warnings) this.output.printWarning(warning);
+    for (const balancer of own) {
+      const problem = balancers.find(({ name }) => name === balancer.name)?.lookupProblem;
+      if (!problem) continue;
+      this.output.printWarning(advice`${balancer.name}: ${problem}. To repair it: ${syncCommand(balancer)}`);
+    }
     const style = this.output.style.stdout;
     await this.output.printList(balancers, { balancers }, balancerList(style), flags.output);
     this.output.explainIfEmpty(balancers, {

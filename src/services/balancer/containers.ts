@@ -1,5 +1,5 @@
 /** Creates, starts and replaces the container of a balancer. A failed operation restores the previous state. */
-import { canSetDnsOptions, removeLeftBehind } from '../../cluster/index.js';
+import { canSetDnsOptions, DNS_OPTIONS, removeLeftBehind } from '../../cluster/index.js';
 import {
   hasLostNetwork,
   isUp,
@@ -24,9 +24,6 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** How long the old container may take to finish its open requests when it is replaced. */
 const STOP_TIMEOUT_MS = 5000;
-
-/** With this option, Docker does not forward the id of a stopped container to another name server (ADR 39). */
-const DNS_OPTIONS = ['ndots:0'];
 
 export interface DesiredBalancer extends BalancerFiles {
   readonly name: string;

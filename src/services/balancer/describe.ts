@@ -6,9 +6,10 @@ import type { HealthCheck } from './haproxy/checks.js';
 import { PORT } from './model/names.js';
 import { parseMemory } from './servers/hold.js';
 import { readStateAfterChecks } from './haproxy/inside.js';
+import { findLookupProblem, findNameServer } from './haproxy/name-server.js';
 import { findBalancers, readSettings, type Balancer } from './observe.js';
 import { slotsInUse, type RunningSlot } from './haproxy/running.js';
-import { findServerContainers } from './servers/server-containers.js';
+import { findServerContainers, type ServerContainers } from './servers/server-containers.js';
 import { serverKey } from './servers/servers.js';
 import { formatPublication, type Mode } from './model/settings.js';
 
@@ -61,6 +62,8 @@ export interface BalancerSummary {
   /** The ensemble's name, or else the connection string. */
   readonly registry: string | null;
   readonly root: string;
+  /** Why its servers do not follow their containers as they would after `lb sync`; otherwise null. */
+  readonly lookupProblem: string | null;
   /** Why HAProxy's state is unknown; null if it is known. */
   readonly problem: string | null;
 }
@@ -88,7 +91,7 @@ export async function describeBalancers(engine: Engine, balancers: readonly Bala
 
 export async function describeBalancer(engine: Engine, balancer: Balancer): Promise<BalancerSummary> {
   const { name, container, creation } = balancer;
-  const [settings, { servers, failedChecks, held, problem }, openConnections] = await Promise.all([
+  const [settings, { servers, failedChecks, held, lookupProblem, problem }, openConnections] = await Promise.all([
     readSettings(engine, balancer),
     queryHaproxy(engine, balancer),
     container.state === 'running' ? readConnections(engine, container.id) : undefined,
@@ -121,6 +124,7 @@ export async function describeBalancer(engine: Engine, balancer: Balancer): Prom
     held,
     registry: creation.registry.connect ?? creation.registry.cluster,
     root: creation.registry.root,
+    lookupProblem,
     problem,
   };
 }
@@ -129,33 +133,45 @@ interface HaproxyState {
   readonly servers: readonly BalancerServer[] | undefined;
   readonly failedChecks: readonly HealthCheck[];
   readonly held: number;
+  readonly lookupProblem: string | null;
   readonly problem: string | null;
 }
 
 async function queryHaproxy(engine: Engine, { container, creation }: Balancer): Promise<HaproxyState> {
-  const unknown = (problem: string): HaproxyState => ({ servers: undefined, failedChecks: [], held: 0, problem });
+  const unknown = (problem: string): HaproxyState => ({
+    servers: undefined,
+    failedChecks: [],
+    held: 0,
+    lookupProblem: null,
+    problem,
+  });
   if (container.state !== 'running') return unknown(`the container is not running (${container.state})`);
   try {
-    const { running, memory, failedChecks } = await readStateAfterChecks(engine, container.id);
+    const { running, memory, failedChecks, configuration, resolvConf } = await readStateAfterChecks(
+      engine,
+      container.id,
+    );
     if (!running) return unknown('HAProxy is not responding');
     const heldKeys = new Set(parseMemory(memory).flatMap(({ key, isHeld }) => (isHeld ? [key] : [])));
     const used = slotsInUse(running.slots);
     const held = used.filter((slot) => heldKeys.has(serverKey(slot))).length;
-    return { ...(await describeServers(engine, creation.network, used, failedChecks)), held, problem: null };
+    const containers = await findServerContainers(engine, creation.network);
+    const nameServer = findNameServer(resolvConf, creation.network, containers.hasOtherNetworks(container.id));
+    const hasContainers = used.some((slot) => slot.container !== undefined);
+    const lookupProblem = hasContainers ? findLookupProblem(configuration, nameServer) : null;
+    return { ...describeServers(containers, used, failedChecks), held, lookupProblem, problem: null };
   } catch (error) {
     return unknown(messageOf(error));
   }
 }
 
 /** Describes the servers. HAProxy's health check alone is not enough, because another container may have passed it. */
-async function describeServers(
-  engine: Engine,
-  network: string,
+function describeServers(
+  containers: ServerContainers,
   slots: readonly RunningSlot[],
   checks: readonly HealthCheck[],
-): Promise<Pick<HaproxyState, 'servers' | 'failedChecks'>> {
-  const containers = await findServerContainers(engine, network);
-  const isLost = (slot: RunningSlot): boolean => slot.isUnresolved || containers.isOutdated(slot);
+): Pick<HaproxyState, 'servers' | 'failedChecks'> {
+  const isLost = (slot: RunningSlot): boolean => slot.isUnresolved || (!slot.isFixed && containers.isOutdated(slot));
   const servers = slots.map((slot) => ({
     server: serverKey(slot),
     container: slot.container ?? null,

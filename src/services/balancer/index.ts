@@ -22,7 +22,7 @@ export {
   type LiveSettings,
 } from './model/settings.js';
 export type { SyncOutcome } from './sync.js';
-export { findRegistryBalancers, planSyncAll, readInstances, type SyncedBalancer } from './sync-all.js';
+export { findRegistryBalancers, planSyncAll, readInstances, syncCommand, type SyncedBalancer } from './sync-all.js';
 export type { UpOptions } from './resolve-request.js';
 export { planBalancer } from './up-plan.js';
 export type { UpPreview, UpResult } from './up-request.js';

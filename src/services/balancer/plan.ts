@@ -4,9 +4,8 @@
  */
 import { backendOf, formatConfiguration, reloadRelevantPart, type Slots } from './haproxy/configuration.js';
 import { nameOf, type NameServer } from './haproxy/name-server.js';
-import { hasServer, type RunningSlot } from './haproxy/running.js';
+import { acceptedTargets, hasServer, targetOf, type RunningSlot } from './haproxy/running.js';
 import { slotCommands } from './haproxy/slot-commands.js';
-import { containerKey } from './servers/server-containers.js';
 import { serverKey, type Server } from './servers/servers.js';
 import { MAX_SLOTS, type LiveSettings } from './model/settings.js';
 
@@ -104,16 +103,15 @@ function slotCount(current: number, needed: number, requested: number): number {
  */
 function assignSlots(current: readonly RunningSlot[], { servers, nameServer }: DesiredState, count: number): Slots {
   const hasName = (server: Server): boolean => nameOf(server, nameServer) !== undefined;
-  const keyOf = (server: Server): string => (hasName(server) ? containerKey(server) : serverKey(server));
-  const unassigned = new Map(servers.map((server) => [keyOf(server), server]));
-  const attached = servers.filter(({ isDetached }) => !isDetached);
-  const byAddress = new Map(attached.map((server) => [serverKey(server), server]));
+  const unassigned = new Map(servers.map((server) => [targetOf(server, nameServer), server]));
+  const byTarget = new Map<string, Server>();
+  for (const server of unassigned.values())
+    for (const target of acceptedTargets(server, nameServer)) byTarget.set(target, server);
   const slots = Array.from({ length: count }, (_, index): Server | null => {
     const slot = current[index];
     if (!slot?.isUsed) return null;
-    // The container of a server may have been unknown so far.
-    const server = unassigned.get(keyOf(slot)) ?? (hasName(slot) ? undefined : byAddress.get(serverKey(slot)));
-    return server && unassigned.delete(keyOf(server)) ? server : null;
+    const server = byTarget.get(targetOf(slot, nameServer));
+    return server && unassigned.delete(targetOf(server, nameServer)) ? server : null;
   });
   const fill = (added: readonly Server[], prefersNamed: boolean): void => {
     const rank = (index: number): number => {

@@ -3,6 +3,7 @@ import { guardChanges, type Engine } from '../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { findRegistryId, listRegistrations, servicePath, type AddressedRegistration } from '../registry/index.js';
 import type { ChangePlan } from '../../runtime/change.js';
+import { cmd, type Advice } from '../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { selectFollowers, type FollowedZooKeeper } from './followers.js';
 import { readStateAfterChecks } from './haproxy/inside.js';
@@ -52,6 +53,14 @@ function otherRegistryError({ name, creation }: Balancer): ZkdError {
       details: { balancer: name },
     },
   );
+}
+
+/** Returns the command that updates this balancer, whichever ensemble the user's variables select. */
+export function syncCommand({ name, creation }: Balancer): Advice {
+  const { cluster, connect } = creation.registry;
+  const hasChroot = connect?.includes('/') === true;
+  if (cluster !== null && !hasChroot) return cmd`zkd lb sync ${name} --cluster ${cluster}`;
+  return cmd`zkd lb sync ${name} ${connect === null ? [] : ['--connect', connect]}`;
 }
 
 /** Plans the update of these balancers. With `only`, it changes only the servers of that container. */

@@ -122,7 +122,7 @@ async function planSync(
   const keepsHosts = only !== undefined || instances === undefined;
   const hosts = new Map([...(keepsHosts ? knownHosts : []), ...latestAddresses(names, answers, knownHosts)]);
   const settings = { ...readLiveSettings(configuration), ...request.settings };
-  const nameServer = findNameServer(state.resolvConf, request.network);
+  const nameServer = findNameServer(state.resolvConf, request.network, containers.hasOtherNetworks(containerId));
   const { servers, leftOut, held } = chooseServers({
     ...request,
     containers,

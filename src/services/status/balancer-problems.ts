@@ -25,6 +25,7 @@ export function checkBalancer(facts: BalancerFacts, service: ServiceFacts, findi
   const sync = cmd`zkd lb sync ${name} ${flags}`;
   if (error !== null) return fault(error, sync);
   if (lacking.length > 0) return fault(`it does not have the servers ${formatNames(lacking)}`, sync);
+  if (summary.lookupProblem !== null) return fault(summary.lookupProblem, sync);
   const [network] = networksToJoin;
   if (network !== undefined)
     return fault(`its servers are on network "${network}"`, cmd`zkd lb up ${up} --network ${network}`);

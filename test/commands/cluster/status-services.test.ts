@@ -148,6 +148,12 @@ describe('with an agent', () => {
     await repair('balancer', 'zkd lb sync zkd-lb-web --cluster zk');
   });
 
+  it('fails for a balancer whose servers could follow their containers, but have fixed addresses', async () => {
+    await world.succeed('lb:up web');
+    world.haproxy.hasNameServer = true;
+    await repair('balancer', 'zkd lb sync zkd-lb-web --cluster zk');
+  });
+
   it("names the replica that fails a balancer's check", async () => {
     await world.succeed('lb:up web');
     world.haproxy.down.add(serverOf('web-2'));

@@ -109,6 +109,7 @@ describe('lb up', () => {
         held: 0,
         registry: 'zoo-1:2181,zoo-2:2182',
         root: '/docker',
+        lookupProblem: null,
         problem: null,
       },
       changed: true,

@@ -1,5 +1,5 @@
 /** Tests that a real HAProxy follows its containers through the engine's name server, without any zkd process. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import type { BalancerSummary } from '../../../src/services/balancer/index.js';
 import { applyHaproxyChange, readHaproxyState } from '../../../src/services/balancer/haproxy/inside.js';
 import { planHaproxyChange } from '../../../src/services/balancer/plan.js';
@@ -144,4 +144,27 @@ it("a replica on several networks and with two ports is reached at its address o
     .toBe(true);
   expect(await countUnresolved(name)).toBe(0);
   expect((await here.haproxy(name)).servers).toEqual(expected);
+});
+
+it('a balancer that shares a second network with a server follows it on the registered network', async () => {
+  const name = here.balancerName();
+  const server = at(await here.serve('shared', 1), 0);
+  await here.up('shared', name);
+  // Docker prefers the network whose name comes first.
+  const network = `a-${name}`;
+  await docker('network', 'create', network);
+  onTestFinished(async () => {
+    await docker('rm', '--force', server.name, name);
+    await docker('network', 'rm', network);
+  });
+  for (const container of [server.name, name]) await docker('network', 'connect', network, container);
+  await expect.poll(async () => (await here.haproxy(name)).servers, PATIENT).not.toEqual([server.key]);
+  await sync(name);
+  expect((await here.haproxy(name)).servers).toEqual([server.key]);
+  await docker('kill', server.name);
+  await here.start('other');
+  await docker('start', server.name);
+  const current = { server: `${await addressOf(server)}:80`, container: server.id.slice(0, 12), up: true };
+  expect(current.server).not.toBe(server.key);
+  await expect.poll(async () => (await list(name))?.servers, PATIENT).toEqual([current]);
 });

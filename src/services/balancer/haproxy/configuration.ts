@@ -39,7 +39,7 @@ export function formatConfiguration(
     '# Written by zkd: what is changed by hand is lost.',
     liveSettingsLine(settings),
     `# version ${CONFIGURATION_VERSION}`,
-    ...(nameServer ? [] : containerLines(slots)),
+    ...containerLines(slots, nameServer),
     'global',
     // After a reload the old worker finishes its requests; connections that last longer than this are closed.
     ...indent([`hard-stop-after ${isHttp ? hardStopTimeout(settings) : '1h'}`, 'mworker-max-reloads 20']),
@@ -87,25 +87,29 @@ const SERVER_LINE =
 
 /** Parses the servers out of a configuration, by slot. */
 export function parseServers(configuration: string): ReadonlyMap<string, Server> {
-  const comments = configuration.matchAll(/^# container (s\d+) (\w+)$/gm);
-  const containers = new Map(comments.map(([, slot, id]) => [slot, id]));
+  const comments = configuration.matchAll(/^# container (s\d+) (\w+)( followed)?$/gm);
+  const containers = new Map(
+    comments.map(([, slot, container, followed]) => [slot, { container, isFixed: !followed }]),
+  );
   const servers = new Map<string, Server>();
   for (const [, slot = '', bracketed, host = '', port, weight, noted] of configuration.matchAll(SERVER_LINE)) {
     servers.set(slot, {
       address: noted ?? bracketed ?? host,
       port: Number(port),
       weight: Number(weight),
-      container: noted === undefined ? containers.get(slot) : host.split('.')[0],
+      ...(noted === undefined ? containers.get(slot) : { container: host.split('.')[0] }),
     });
   }
   return servers;
 }
 
-/** Returns the comments that name each server's container, for a balancer whose server lines have only addresses. */
-const containerLines = (slots: Slots): string[] =>
-  slots.flatMap((server, index) =>
-    server?.container === undefined ? [] : [`# container ${slotName(index)} ${server.container}`],
-  );
+/** Returns the comments that name the container of each server whose line has only an address. */
+function containerLines(slots: Slots, nameServer: NameServer | undefined): string[] {
+  return slots.flatMap((server, index) => {
+    if (server?.container === undefined || nameOf(server, nameServer) !== undefined) return [];
+    return [`# container ${slotName(index)} ${server.container}${server.isFixed ? '' : ' followed'}`];
+  });
+}
 
 const indent = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
 

@@ -2,7 +2,7 @@
  * Parses HAProxy's state as its master socket reports it. The formats are those of the management guide for 2.6. Pure.
  */
 import { BACKEND, GUARDED_BACKEND } from '../model/names.js';
-import type { Server } from '../servers/servers.js';
+import { serverKey, type Server } from '../servers/servers.js';
 import { slotName, type Slots } from './configuration.js';
 import { nameOf, type NameServer } from './name-server.js';
 
@@ -93,6 +93,7 @@ function parseSlot(row: readonly string[], configured: ReadonlyMap<string, Serve
     port: Number(cell('port')),
     weight: Number(cell('weight')),
     container: isNamed ? cell('fqdn').split('.')[0] : stored?.container,
+    isFixed: !isNamed && stored?.isFixed,
     isUsed: (Number(cell('admin')) & MAINTENANCE_BITS) === 0,
     isNamed,
     isUnresolved: (Number(cell('admin')) & UNRESOLVED_BIT) !== 0,
@@ -102,12 +103,18 @@ function parseSlot(row: readonly string[], configured: ReadonlyMap<string, Serve
 
 export const slotsInUse = (slots: readonly RunningSlot[]): RunningSlot[] => slots.filter(({ isUsed }) => isUsed);
 
-/** Returns whether the slot has this server. A server that HAProxy looks up is the same one at any address. */
-export function hasServer(slot: RunningSlot, server: Server, nameServer?: NameServer): boolean {
-  if (!slot.isUsed || slot.port !== server.port) return false;
-  const slotHost = nameOf(slot, nameServer);
-  return slotHost === undefined ? slot.address === server.address : slotHost === nameOf(server, nameServer);
-}
+/** Identifies a server or a slot. One that HAProxy looks up is the same one at any address. */
+export const targetOf = (server: Server, nameServer: NameServer | undefined): string =>
+  serverKey({ address: nameOf(server, nameServer) ?? server.address, port: server.port });
+
+/** Lists the targets that the slot of this server can have. A slot may have only the address so far. */
+export const acceptedTargets = (server: Server, nameServer: NameServer | undefined): string[] => [
+  targetOf(server, nameServer),
+  ...(server.isDetached ? [] : [serverKey(server)]),
+];
+
+export const hasServer = (slot: RunningSlot, server: Server, nameServer?: NameServer): boolean =>
+  slot.isUsed && acceptedTargets(server, nameServer).includes(targetOf(slot, nameServer));
 
 /** Returns whether HAProxy's slots contain exactly the desired servers. */
 export function slotsMatch(slots: readonly RunningSlot[], desired: Slots, nameServer?: NameServer): boolean {

@@ -28,24 +28,30 @@ export function chooseServers(facts: ServerFacts): ChosenServers {
   const present = facts.present.map((server) => containers.locate(server));
   const noHold: HoldDecision = { kept: [], memory, untilMs: null };
   if (!facts.instances) {
-    const servers = present.filter((server) => resolvesIds || !containers.isOutdated(server));
+    const servers = present.filter((server) => resolvesIds || server.isFixed || !containers.isOutdated(server));
     return { servers, leftOut: [], held: noHold };
   }
   const relocated = containers.relocate(facts.instances, present);
   const instances = containers.withoutOutdated(relocated);
   const { servers, leftOut } = toServers(instances, hosts);
-  const identified = containers.identify(servers, present, instances);
+  const identified = containers.identify(servers, present, instances, hosts);
   const waiting = resolvesIds ? selectWaiting(present, relocated, containers) : [];
   const registered = [...identified, ...waiting];
   if (only) {
     const untouched = present.filter((server) => !isServerOf(only, server, hosts));
     const selected = registered.filter((server) => isServerOf(only, server, hosts));
-    return { servers: [...untouched, ...selected], leftOut, held: noHold };
+    return { servers: [...followNamed(untouched, identified), ...selected], leftOut, held: noHold };
   }
   const { alive, endedKeys } = separateEnded(present, facts);
   const ended = new Set([...endedKeys, ...listDrainedKeys(instances, hosts)]);
   const held = decideHold({ ...facts, registered: identified, present: alive, ended });
   return { servers: [...registered, ...held.kept], leftOut, held };
+}
+
+/** Lets the servers whose records name their containers follow them. zkd 0.12.0 did not store which ones those are. */
+function followNamed(servers: readonly Server[], identified: readonly Server[]): Server[] {
+  const namedKeys = new Set(identified.filter(({ isFixed }) => !isFixed).map(containerKey));
+  return servers.map((server) => (namedKeys.has(containerKey(server)) ? { ...server, isFixed: false } : server));
 }
 
 /**

@@ -6,7 +6,8 @@
 import { isIP } from 'node:net';
 import type { ContainerSummary, Engine } from '../../../engine/index.js';
 import { addressHolders, type AddressHolders, type AddressedRegistration } from '../../registry/index.js';
-import { serverKey, type Server } from './servers.js';
+import type { Hosts } from './hosts.js';
+import { instanceKey, serverKey, type Server } from './servers.js';
 
 /** The length of the short container ids, which containers can resolve as host names. */
 const SHORT_ID_LENGTH = 12;
@@ -33,9 +34,15 @@ export class ServerContainers {
     return shortIdOf(/^container:(.+)/.exec(networkMode)?.[1] ?? id);
   }
 
+  /** Whether the container is connected to a network other than the balancer's. */
+  hasOtherNetworks(id: string): boolean {
+    const networks = this.#byShortId.get(shortIdOf(id))?.networks ?? [];
+    return networks.some(({ name }) => name !== this.#network);
+  }
+
   /** Returns the server with the current address of its container. If there is none, the server keeps its last one. */
   locate(server: Server): Server {
-    if (server.container === undefined) return server;
+    if (server.container === undefined || server.isFixed) return server;
     const address = this.#findAddress(server.container);
     return { ...server, address: address ?? server.address, isDetached: address === undefined };
   }
@@ -89,21 +96,30 @@ export class ServerContainers {
 
   /**
    * Adds to each server the id of the container that has its address. If no running container has that address, the
-   * server keeps the id that it has in `before`, unless its record names another container.
+   * server keeps the id that it has in `before`, unless its record names another container. A server follows the
+   * container only if a record names it.
    */
   identify(
     servers: readonly Server[],
     before: readonly Server[],
     instances: readonly AddressedRegistration[],
+    hosts: Hosts,
   ): Server[] {
     const known = new Map(before.map((server) => [serverKey(server), server.container]));
+    const named = new Map<string, string[]>();
     for (const instance of instances) {
-      const key = serverKey(instance);
-      if (instance.container && this.networkOwnerOf(instance.container.id) !== known.get(key)) known.delete(key);
+      if (instance.container === null) continue;
+      const key = instanceKey(instance, hosts);
+      const id = this.networkOwnerOf(instance.container.id);
+      named.getOrInsert(key, []).push(id);
+      if (id !== known.get(key)) known.delete(key);
     }
     return servers.map((server) => {
+      const key = serverKey(server);
       const holder = this.#holders.find(server.address);
-      return this.locate({ ...server, container: holder ? shortIdOf(holder) : known.get(serverKey(server)) });
+      const container = holder ? shortIdOf(holder) : known.get(key);
+      const isFixed = !named.get(key)?.some((id) => id === container);
+      return this.locate({ ...server, container, isFixed });
     });
   }
 }

@@ -11,6 +11,8 @@ export interface Server {
   readonly weight: number;
   /** The short id of the container with this address, if it is on the balancer's network. */
   readonly container?: string;
+  /** Whether no record names that container, so that the server stays at its address if the container leaves it. */
+  readonly isFixed?: boolean;
   /** Whether that container has stopped or left the network, so that `address` is only its last one. */
   readonly isDetached?: boolean;
 }
@@ -42,15 +44,14 @@ export const hostNamesOf = (instances: readonly AddressedRegistration[]): string
 export const selectBalanced = (registrations: readonly Registration[]): AddressedRegistration[] =>
   selectEndpoints(registrations.filter(hasAddress)).filter(({ usable, drained }) => usable || drained);
 
+/** Returns the key of an instance's server. `addresses` maps host names to IP addresses. */
+export const instanceKey = ({ address, port }: AddressedRegistration, addresses: ReadonlyMap<string, string>): string =>
+  serverKey({ address: normalizeAddress(addresses.get(address) ?? address) ?? '', port });
+
 export const listDrainedKeys = (
   instances: readonly AddressedRegistration[],
   addresses: ReadonlyMap<string, string>,
-): string[] =>
-  instances
-    .filter(({ drained }) => drained)
-    .map(({ address, port }) =>
-      serverKey({ address: normalizeAddress(addresses.get(address) ?? address) ?? '', port }),
-    );
+): string[] => instances.filter(({ drained }) => drained).map((instance) => instanceKey(instance, addresses));
 
 export interface Servers {
   readonly servers: readonly Server[];

@@ -1,6 +1,11 @@
 /** Tests balancers whose containers get other addresses, with and without the engine's name server. */
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { reconcileBalancers, type BalancerSummary } from '../../../../src/services/balancer/index.js';
+import {
+  findBalancers,
+  planSyncAll,
+  reconcileBalancers,
+  type BalancerSummary,
+} from '../../../../src/services/balancer/index.js';
 import { parseIdentity } from '../../../../src/services/registry/index.js';
 import type { ZooKeeperSession } from '../../../../src/zookeeper/index.js';
 import { openFakeSession } from '../../../fakes/fake-session.js';
@@ -104,6 +109,31 @@ describe.each([
     expect(addresses()).toEqual(await addressesOf('web-1', 'web-2'));
   });
 
+  it.each(['a fixed address', 'a host name'])('keeps to %s whose record names no container', async (kind) => {
+    const key = await server('other-1');
+    const [ip = ''] = key.split(':');
+    world.haproxy.hosts.set('own', ip);
+    const record = { name: 'web', id: 'own', address: kind === 'a host name' ? 'own' : ip, port: 80 };
+    world.znodes.put('/docker/web/own', {
+      data: JSON.stringify({ ...record, serviceType: 'STATIC', registrationTimeUTC: 1 }),
+    });
+    await world.run('sync', []);
+    expect(addresses()).toContain(key);
+    // Another container gets the address, as when Compose recreates one.
+    await world.serve('other', 'other-2');
+    swapAddresses('other-1', 'other-2');
+    expect(addresses()).toContain(key);
+    expect(await list()).toMatchObject({ up: 3, total: 3 });
+    await world.engine.stopContainer('zkd-lb-web', { timeoutMs: 0 });
+    await world.engine.startContainer('zkd-lb-web');
+    expect(addresses()).toContain(key);
+    const { sessions, runPass } = await startReconciler();
+    for (const session of sessions) world.znodes.disconnect(session);
+    swapAddresses('other-1', 'other-2');
+    await runPass();
+    expect(addresses()).toContain(key);
+  });
+
   it('does not hold a stopped server whose address another container has', async () => {
     await stopAndLoseAddress('web-1');
     world.forget('web');
@@ -162,6 +192,42 @@ describe('a balancer with a name server', () => {
     expect((await world.run('sync', [])).stdout).toContain('changed (by reloading)');
     expect([world.haproxy.changes, world.servers()]).toEqual([['reload'], before]);
     expect((await world.run('sync', [])).stdout).toContain('nothing to do');
+  });
+
+  it('gives the other servers their names if its first update concerns only one container', async () => {
+    world.haproxy.hasNameServer = true;
+    const path = '/zkd/haproxy.cfg';
+    const content = (world.container().files.get(path)?.content?.toString() ?? '').replaceAll(' followed', '');
+    world.container().files.put({ path, content, mode: 0o600, uid: 99, gid: 99 });
+    const session = await openFakeSession(world.znodes);
+    const only = { id: world.engine.container('web-2').id, endpoints: [] };
+    await planSyncAll(session, world.engine, await findBalancers(world.engine), only).apply();
+    swapAddresses('web-1', 'other-1');
+    expect(addresses()).toEqual(await addressesOf('web-1', 'web-2'));
+  });
+
+  it('is listed with the command that gives it the names', async () => {
+    expect((await world.run('ls', [])).stderr).toBe('');
+    world.haproxy.hasNameServer = true;
+    const { stderr } = await world.run('ls', []);
+    expect(stderr).toMatch(/^.*zkd-lb-web: its servers have fixed addresses.*zkd lb sync zkd-lb-web --connect \S+\n$/);
+    await world.run('sync', ['zkd-lb-web', '--connect', CONNECT]);
+    expect((await world.run('ls', [])).stderr).toBe('');
+  });
+
+  it.each(['app', 'App'])('keeps to its network "%s" if it shares another one with a server', async (network) => {
+    world.haproxy.hasNameServer = true;
+    if (network !== 'app') await world.engine.createNetwork({ name: network });
+    await world.engine.createNetwork({ name: 'Another' });
+    await world.engine.startContainer(await world.engine.createContainer({ name: 'db-1', image: 'web:1', network }));
+    const key = await server('db-1');
+    await world.register('db', 'db-1', { address: key.split(':')[0] });
+    await world.run('up', ['db', '--network', network]);
+    for (const name of ['db-1', 'zkd-lb-db']) await world.engine.connectNetwork('Another', name);
+    expect((await world.run('ls', [])).stderr).toContain('zkd-lb-db: its networks have changed');
+    await world.run('sync', []);
+    expect(world.servers('zkd-lb-db')).toEqual([expect.stringContaining(key)]);
+    expect((await world.run('ls', [])).stderr).toBe('');
   });
 
   it('is listed with the current addresses of its servers, without any update', async () => {
