@@ -33,6 +33,16 @@ export function isInReplacedElement(key: string, { lists, collections, values }:
   });
 }
 
+/**
+ * Whether an earlier file has stated the key as a value where this one has a list, or in a list where this one has a
+ * value. A document cannot have both under one name.
+ */
+export function hasChangedForm(key: string, stored: Configuration, file: ConfigurationFile): boolean {
+  if (file.collections.get(key) === 'list') return stored.keys.get(key)?.type !== undefined;
+  const lists = enclosingNamesOf(key).filter((name) => key.startsWith(`${name}[`));
+  return lists.some((name) => stored.collections.get(name) === 'list' && file.types.get(name));
+}
+
 /** Returns the differences. One is implied if a difference inside the collection already shows it. */
 export function compareCollections(
   { keys, collections: stored }: Configuration,

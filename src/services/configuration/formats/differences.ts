@@ -7,7 +7,12 @@ import type { CollectionChange, KeyChange } from '../store/plan.js';
 import type { Configuration, ConfigurationKey } from '../store/read.js';
 import { aboutCredentials, cmd } from '../../../runtime/text/suggestion.js';
 import type { ConfigurationFile, FileValue, StatedType } from './configuration-file.js';
-import { compareCollections, isInReplacedElement, type CollectionDifference } from './collection-differences.js';
+import {
+  compareCollections,
+  hasChangedForm,
+  isInReplacedElement,
+  type CollectionDifference,
+} from './collection-differences.js';
 import { differsWithoutType } from './format-yaml.js';
 import { mayBeIntended } from './missing-spaces.js';
 import { compare } from '../../../runtime/compare.js';
@@ -81,8 +86,9 @@ export function compareWithFile(configuration: Configuration, file: Configuratio
   const inUse = ephemeralPaths(keys.values());
   for (const [key, before] of keys) {
     if (values.has(key) || !apps.has(appOf(key))) continue;
+    const isReplaced = isInReplacedElement(key, file) || hasChangedForm(key, configuration, file);
     if (inUse.has(before.path)) ephemeral.push(key);
-    else differences.push({ key, kind: 'extra', before, after: null, isReplaced: isInReplacedElement(key, file) });
+    else differences.push({ key, kind: 'extra', before, after: null, isReplaced });
   }
   const differentKeys = differences.map(({ key }) => key);
   const collections = compareCollections(configuration, file, { differentKeys, isUnreadable });

@@ -81,6 +81,19 @@ describe('the types of a file', () => {
     }
   });
 
+  it('follow a list that becomes a value, and a value that becomes a list', async () => {
+    for (const cors of [null, ['a', { host: 'b' }], '*', [], 1, ['c'], null, { host: 'd' }]) {
+      await world.apply({ cors });
+      expect(await world.documentOf()).toEqual({ cors });
+    }
+  });
+
+  it('do not replace a value without a type by a list', async () => {
+    world.znodes.put('/config/shop/cors', { data: 'own' });
+    await world.apply({ cors: ['a'] });
+    expect(world.znodes.text('/config/shop/cors')).toBe('own');
+  });
+
   it('are read from a record of version 1', async () => {
     const groups =
       '[{"type":"number","zxid":null,"keys":["shop/a[0]"]},{"type":"list","anchor":1,"zxid":null,"keys":["shop/a"]}]';
