@@ -10,6 +10,7 @@ import {
   findObstacleToRepeat,
   rootFlags,
   startAgentCommand,
+  withAgentAdvice,
   type AgentPresence,
 } from '../../services/registry/index.js';
 import { formatConnectString, type ServerAddress, type ZooKeeperSession } from '../../zookeeper/index.js';
@@ -179,9 +180,7 @@ async function reportAbsence(
   const targetFlags = selected?.chroot ? ['--connect', formatConnectString(selected)] : [];
   const { chroot } = session;
   const command = startAgentCommand(agent, { root, chroot, cluster, containers, network, targetFlags, needsOwnAgent });
-  output.printWarningOnce(
-    advice`No agent is running, so nothing will be registered in ${root}. To start one: ${command}`,
-  );
+  output.printWarningOnce(withAgentAdvice(`No agent is running, so nothing will be registered in ${root}`, command));
 }
 
 const firstLineOf = (error: unknown): string => messageOf(error).replace(/\n.*/s, '');

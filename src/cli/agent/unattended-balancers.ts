@@ -1,9 +1,9 @@
 /** Finds the balancers whose managed ensemble has no agent, for `lb ls`. */
 import { isInterruption } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import { advice, type Advice } from '../../runtime/text/suggestion.js';
+import type { Advice } from '../../runtime/text/suggestion.js';
 import type { Balancer } from '../../services/balancer/index.js';
-import { findAgent, startAgentCommand } from '../../services/registry/index.js';
+import { findAgent, startAgentCommand, withAgentAdvice } from '../../services/registry/index.js';
 import type { Targets } from '../target/targets.js';
 import { withBriefSession } from './brief-session.js';
 import { ensembleTarget } from './ensemble-target.js';
@@ -54,5 +54,5 @@ async function checkRegistry(
   const containers = await engine.listContainers({});
   const targetFlags = ['--cluster', cluster];
   const command = startAgentCommand(agent, { root, chroot: null, cluster, containers, targetFlags });
-  return advice`No agent is running to update the servers of ${names.join(', ')}. To start one: ${command}`;
+  return withAgentAdvice(`No agent is running to update the servers of ${names.join(', ')}`, command);
 }

@@ -1,6 +1,5 @@
 /** `cluster status --services`: opens the registries of a managed ensemble, and adds their status to the members'. */
 import type { StatusResult } from '../../cluster/index.js';
-import type { Engine } from '../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -61,7 +60,16 @@ export const renderWithServices: StatusRenderer = (status, layout) => {
 async function readEnsembleServices(query: EnsembleQuery, host: AgentHost): Promise<ServicesStatus> {
   const engine = await host.targets.context.engine();
   const store = new AgentStore(host.context.env, await host.context.loadAgentProcesses());
-  const known = await findRegistries(query.cluster, engine, store);
+  const [services, agents] = await Promise.all([
+    findEnsembleServices(query.cluster, engine),
+    findEnsembleAgents(query.cluster, engine, store),
+  ]);
+  // The default registry comes first, because that is where a container with only a label is expected.
+  const known: ServiceRegistry[] = [
+    { root: DEFAULT_ROOT, chroot: null },
+    ...listRegistries(services.replicas, services.balancers),
+    ...agents.map(({ scope }) => scope),
+  ];
   try {
     await using sessions = new AsyncDisposableStack();
     const registries: OpenRegistry[] = [];
@@ -70,7 +78,9 @@ async function readEnsembleServices(query: EnsembleQuery, host: AgentHost): Prom
       sessions.use(opened.session);
       const ofAgents = await listAgentRoots(opened.session, (await engine.identify()).id);
       const roots = new Set([...group.map(({ root }) => root), ...ofAgents]);
-      registries.push(...Array.from(roots, (root) => ({ ...opened, root })));
+      const detached = agents.filter(({ scope, isAutomatic }) => !isAutomatic && scope.chroot === chroot);
+      for (const root of roots)
+        registries.push({ ...opened, root, detachedPid: detached.find(({ scope }) => scope.root === root)?.pid });
     }
     const { signal } = host;
     const isRunning: ProcessCheck = (agent) => store.mayBeRunning(agent);
@@ -80,19 +90,6 @@ async function readEnsembleServices(query: EnsembleQuery, host: AgentHost): Prom
     const [cause = ''] = messageOf(error).split('\n');
     return unknownStatus(cause, hasCode(error, 'denied') ? 'Check ZKD_AUTH and ZKD_AUTH_FILE' : null);
   }
-}
-
-/** The default registry comes first, because that is where a container with only a label is expected. */
-async function findRegistries(cluster: string, engine: Engine, store: AgentStore): Promise<ServiceRegistry[]> {
-  const [{ replicas, balancers }, agents] = await Promise.all([
-    findEnsembleServices(cluster, engine),
-    findEnsembleAgents(cluster, engine, store),
-  ]);
-  return [
-    { root: DEFAULT_ROOT, chroot: null },
-    ...listRegistries(replicas, balancers),
-    ...agents.map(({ scope }) => scope),
-  ];
 }
 
 async function openChroot(

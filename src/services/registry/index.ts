@@ -3,7 +3,13 @@ export { addressHolders, type AddressHolders } from './records/address-holders.j
 export { ADVERTISE_MODES } from './records/advertise.js';
 export { runAgent, type AgentContext, type AgentRules } from './agent/agent.js';
 export type { AgentLogEntry } from './agent/agent-log.js';
-export { findFilterMismatch, networkFilter, parseFilterTerm, toFilter } from './records/container-filter.js';
+export {
+  describeFilter,
+  findFilterMismatch,
+  networkFilter,
+  parseFilterTerm,
+  toFilter,
+} from './records/container-filter.js';
 export { describeLostNetwork } from './records/lost-network.js';
 export { classifyContainer, describeContainerState, hasStopped, findStateProblem } from './records/container-state.js';
 export { isInstanceOf, listServices } from './records/container-services.js';
@@ -16,7 +22,13 @@ export {
   type AgentPresence,
   type ProcessCheck,
 } from './agent/running-agent.js';
-export { describeAgentWait, startAgentCommand } from './agent/agent-advice.js';
+export {
+  describeAgentWait,
+  replaceFilterCommand,
+  startAgentCommand,
+  withAgentAdvice,
+  type MissingAgent,
+} from './agent/agent-advice.js';
 export { findObstacleToRepeat } from './agent/stored-rules.js';
 export { removeBackgroundHolders } from './agent/automatic-lease.js';
 export {

@@ -1,7 +1,7 @@
 /** What the checks for problems know about a registry, and the parts that their messages share. Pure. */
 import { isUp } from '../../engine/index.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
-import { rootFlags, startAgentCommand } from '../registry/index.js';
+import { rootFlags, startAgentCommand, type MissingAgent } from '../registry/index.js';
 import type { BalancerFacts } from './balancers.js';
 import type { FileFacts } from './files.js';
 import type { RegistryFacts } from './read-registry.js';
@@ -36,14 +36,24 @@ export function registryFlags({ root, connect }: RegistryFacts, rootFlag = '--ro
   return [...rootFlags(root, rootFlag), ...(connect === undefined ? [] : ['--connect', connect])];
 }
 
-export function suggestAgent({ agentView, view, identity, session, replicas, root, connect }: RegistryFacts): Advice {
+export const suggestAgent = (facts: RegistryFacts): Advice =>
+  startAgentCommand(facts.agentView.agent, describeMissingAgent(facts));
+
+export function describeMissingAgent({
+  view,
+  identity,
+  session,
+  replicas,
+  root,
+  connect,
+}: RegistryFacts): MissingAgent {
   const waiting = replicas.filter(({ container, missing }) => isUp(container) && missing.length > 0);
-  return startAgentCommand(agentView.agent, {
+  return {
     root,
     chroot: session.chroot,
     cluster: identity.cluster,
     containers: view.containers,
     unregistered: waiting.map(({ container }) => container),
     targetFlags: connect === undefined ? [] : ['--connect', connect],
-  });
+  };
 }

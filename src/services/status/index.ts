@@ -2,4 +2,11 @@
 export { readServicesStatus } from './read-status.js';
 export { unknownStatus } from './problems.js';
 export type { OpenRegistry } from './request.js';
-export type { AgentStatus, BalancerStatus, ServiceProblem, ServicesStatus, ServiceStatus } from './status.js';
+export type {
+  AgentStatus,
+  BalancerStatus,
+  ReplicaStatus,
+  ServiceProblem,
+  ServicesStatus,
+  ServiceStatus,
+} from './status.js';

@@ -1,8 +1,9 @@
 /** Lists what makes the status of a registry fail, each with the command that repairs it. Pure. */
 import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { TargetStatus } from '../configuration/index.js';
+import { findAgentFault } from './agent-problems.js';
 import { checkBalancer } from './balancer-problems.js';
-import { formatNames, registryFlags, suggestAgent, type Fault, type Findings, type ServiceFacts } from './findings.js';
+import { formatNames, registryFlags, type Fault, type Findings, type ServiceFacts } from './findings.js';
 import { checkReadiness, checkReplica } from './replica-problems.js';
 import type { ServiceProblem, ServicesStatus } from './status.js';
 
@@ -34,11 +35,10 @@ const unknown = (message: string, fix: Suggestion | null): ServiceProblem => ({
 });
 
 function checkAgent(findings: Findings): ServiceProblem[] {
-  const { agent, services } = findings;
-  if (!agent.needed || agent.state === 'running') return [];
-  if (agent.state === 'unknown') return [unknown('The agent could not be checked: an ACL denies access', LOG_IN)];
-  const message = `No agent is running for ${formatNames(services.map(({ name }) => name))}`;
-  return [{ kind: 'agent', service: null, message, fix: suggestAgent(findings) }];
+  const { needed, state } = findings.agent;
+  if (needed && state === 'unknown') return [unknown('The agent could not be checked: an ACL denies access', LOG_IN)];
+  const fault = findAgentFault(findings);
+  return fault ? [{ kind: 'agent', service: null, ...fault }] : [];
 }
 
 function checkService(service: ServiceFacts, findings: Findings): ServiceProblem[] {

@@ -25,6 +25,7 @@ export function checkReplica(replica: DescribedReplica, service: ServiceFacts, f
     case 'ready':
       return checkRecord(replica, service, findings);
     case 'stopped':
+    case 'paused':
     case 'drained':
     case 'restarting':
     case 'disabled':
@@ -53,8 +54,8 @@ function checkRecord(
     case 'configuration':
       return { message, fix: suggestWait(service, findings) };
     case 'filtered':
-      if (hasUserRules(findings.agentView)) return { message, fix: 'Run an agent whose filter includes it' };
-      // The line for a missing agent has the same command.
+      // The line for the agent covers the user's filter, and a missing agent.
+      if (hasUserRules(findings.agentView)) return undefined;
       return findings.agent.state === 'running' ? { message, fix: suggestAgent(findings) } : undefined;
     case 'elsewhere':
     case 'state':
@@ -78,11 +79,17 @@ function suggestReturn(service: ServiceFacts, findings: Findings): Suggestion {
   if (local.some(({ condition }) => condition === 'restarting')) return suggestWait(service, findings);
   if (local.some(({ container }) => isBeingReplaced(marks, container.id)))
     return cmd`zkd containers rollout ${service.name} ${flags}`;
-  const stopped = local.filter(({ condition }) => condition === 'stopped');
+  const stopped = local.filter(({ condition }) => condition === 'stopped' || condition === 'paused');
   const drained = local.filter(({ condition }) => condition === 'drained');
   const start = cmd`zkd containers start ${service.name} ${flags}`;
   const undrain = cmd`zkd containers undrain ${service.name} ${flags}`;
   const running = drained.filter(({ container }) => container.state === 'running');
+  // A container of `docker run` may be a job, which would only run again.
+  const finished = stopped.filter(({ isCreated, exitCode }) => !isCreated && exitCode === 0);
+  if (finished.length > 0 && finished.length === service.replicas.length) {
+    const remove = cmd`docker rm ${finished.map(({ name }) => name)}`;
+    return advice`Start it with "${start}", or remove it if its work is done: ${remove}`;
+  }
   if (stopped.length > 0) return start;
   if (drained.length === 0) return advice`Find out why: ${cmd`zkd containers ls ${service.name} ${flags}`}`;
   return running.length === drained.length ? undrain : advice`${start} && ${undrain}`;

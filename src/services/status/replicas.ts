@@ -1,5 +1,7 @@
 /** Describes the replicas of one service: its containers on this engine, and the instances that have only a record. */
+import { isUp, type ContainerDetails } from '../../engine/index.js';
 import { compare } from '../../runtime/compare.js';
+import { CRASH_LOOP_RULES } from '../../runtime/crash-loop.js';
 import {
   addressHolders,
   findStateProblem,
@@ -7,7 +9,7 @@ import {
   type MissingRecord,
   type Registration,
 } from '../registry/index.js';
-import { classifyCondition, classifyReplica } from '../serving/index.js';
+import { classifyCondition, classifyReplica, type ReplicaState } from '../serving/index.js';
 import type { LocalReplica, RegistryFacts } from './read-registry.js';
 import type { ReplicaStatus } from './status.js';
 
@@ -55,7 +57,9 @@ function describeLocal(
   const { name, image } = local.container;
   const { condition, cause } = classifyLocal(local, records, facts);
   const registered = missing === undefined;
-  return { ...replica, status: { name, image, condition, registered, cause: cause ?? missing?.cause ?? null } };
+  const exitCode = isUp(local.container) ? null : local.container.exitCode;
+  const status = { name, image, condition, exitCode, registered, cause: cause ?? missing?.cause ?? null };
+  return { ...replica, status };
 }
 
 function classifyLocal(
@@ -67,7 +71,8 @@ function classifyLocal(
   const condition = classifyCondition(container, marks, facts.session);
   if (condition?.kind === 'drained') return DRAINED;
   if (condition?.kind === 'pending') return { condition: 'restarting', cause: condition.cause };
-  const state = classifyReplica(container, { crashLoop: 'distrust' });
+  const state = classifyState(container);
+  if (state.kind === 'stopped' && container.state === 'paused') return { condition: 'paused', cause: state.cause };
   if ('cause' in state) return { condition: state.kind, cause: state.cause };
   if (state.kind === 'starting') return { condition: 'starting', cause: findStateProblem(container) ?? null };
   // A killed restart or delivery has left this drain.
@@ -77,10 +82,16 @@ function classifyLocal(
   return isDisabled ? classifyRecords(records) : { condition: 'ready', cause: null };
 }
 
+/** A single crash is no loop. After more, even a passed health check does not show that the loop is over. */
+function classifyState(container: ContainerDetails): ReplicaState {
+  const mayLoop = container.restarts >= CRASH_LOOP_RULES.giveUp.minRestarts;
+  return classifyReplica(container, mayLoop ? { crashLoop: 'distrust' } : {});
+}
+
 function describeRecorded(id: string, records: readonly Registration[]): DescribedReplica {
   const container = records[0]?.container;
   const identity = { name: container?.name ?? id, image: container?.image ?? null };
-  return { records, status: { ...identity, ...classifyRecords(records), registered: true } };
+  return { records, status: { ...identity, ...classifyRecords(records), exitCode: null, registered: true } };
 }
 
 function classifyRecords(records: readonly Registration[]): Assessment {

@@ -10,6 +10,8 @@ export interface OpenRegistry {
   readonly identity: SelectedRegistry;
   /** The connection string for suggested commands, if the name of the ensemble does not select the chroot. */
   readonly connect?: string;
+  /** The process of the user's detached agent on this machine, which may hang or have no session. */
+  readonly detachedPid?: number;
 }
 
 export interface StatusRequest {

@@ -14,7 +14,9 @@ export interface ReplicaStatus {
   readonly name: string;
   readonly image: string | null;
   /** Another zkd command is at work on a `restarting` replica. The record of a `disabled` one keeps requests away. */
-  readonly condition: ReplicaState['kind'] | 'drained' | 'restarting' | 'disabled';
+  readonly condition: ReplicaState['kind'] | 'paused' | 'drained' | 'restarting' | 'disabled';
+  /** Null unless it is a container of this engine that has exited. */
+  readonly exitCode: number | null;
   readonly registered: boolean;
   /** Why it is not ready, or has no record. */
   readonly cause: string | null;

@@ -124,7 +124,7 @@ describe('with an agent', () => {
   });
 
   it.each([
-    ['stop', 'stopped', 'start'],
+    ['stop', 'stopped (exit code 143)', 'start'],
     ['drain', 'drained', 'undrain'],
   ])('shows a replica after "%s", and fails only without a ready one', async (verb, state, remedy) => {
     await world.succeed(`containers:${verb} web-1`);
@@ -132,6 +132,36 @@ describe('with an agent', () => {
     expect(await readReport()).toContain(`! web-1: ${state}`);
     await world.succeed(`containers:${verb} web-2`);
     await repair('service', `zkd containers ${remedy} web --cluster zk`);
+  });
+
+  it('passes for a replica that runs again after one crash, and fails for one that keeps crashing', async () => {
+    world.engine.container('web-1').restarts = 1;
+    expect(await readStatus()).toMatchObject({ exitCode: 0, services: [{ ready: 2 }] });
+    world.engine.container('web-1').restarts = 2;
+    world.engine.setHealth('web-1', 'healthy');
+    expect(await readStatus()).toMatchObject({ exitCode: 10, services: [{ ready: 1 }] });
+  });
+
+  it('shows the exit code of a stopped replica, unless it is 0', async () => {
+    world.engine.exit('web-1', 137);
+    world.engine.exit('web-2', 0);
+    expect((await readReport()).slice(-2)).toEqual(['! web-1: stopped (exit code 137)', '! web-2: stopped']);
+  });
+
+  it('shows a paused replica as paused', async () => {
+    await world.engine.pauseContainer('web-1');
+    await world.engine.pauseContainer('web-2');
+    expect(await readReport()).toContain('! web-1, web-2: paused');
+    await repair('service', 'zkd containers start web --cluster zk');
+  });
+
+  it('also names the removal of a labelled container that has finished', async () => {
+    await world.start('once', { 'zkd.service': 'job', 'zkd.port': '80' });
+    world.engine.exit('once', 0);
+    const fix = expect.stringMatching(/zkd containers start job --cluster zk.*: docker rm once$/) as string;
+    expect(await readStatus()).toMatchObject({ exitCode: 10, problems: [{ kind: 'service', fix }] });
+    await world.engine.removeContainer('once');
+    expect(await readStatus()).toMatchObject({ exitCode: 0 });
   });
 
   it('fails with one line for a file that is outdated in all replicas', async () => {

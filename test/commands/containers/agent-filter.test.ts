@@ -134,12 +134,13 @@ describe('the stored filter', () => {
     'containers:run --service api --port 80 --wait --timeout 100ms web:1',
     'containers:rollout api --image web:2 --order stop-first --timeout 100ms',
   ])('is repeated in each agent command that "%s" suggests', async (line) => {
-    await once(`${FILTER} --tag canary`);
+    await once(FILTER);
+    // The rules of 0.12.0 have no flags, so zkd cannot repeat them by itself.
+    const { cluster, filter } = JSON.parse(world.znodes.blue.text(leasePath) ?? '') as Record<string, unknown>;
+    world.znodes.blue.put(leasePath, { data: JSON.stringify({ cluster, filter }) });
     await succeed('containers:run --service api --port 80 web:1');
     const commands = (await run(line)).stderr.match(/zkd containers agent .*/g);
-    expect(new Set(commands)).toEqual(
-      new Set([`zkd containers agent --explicit --detach ${FILTER} --tag TAG --cluster blue`]),
-    );
+    expect(new Set(commands)).toEqual(new Set([`zkd containers agent --explicit --detach ${FILTER} --cluster blue`]));
   });
 });
 

@@ -85,6 +85,11 @@ describe('the status of the services of a secure ensemble', () => {
     await repair('agent', `cluster start ${cluster}`);
   });
 
+  it('passes again after the command for paused replicas', async () => {
+    await docker('pause', replica, `${service}-2`);
+    await repair('service', `containers start ${service} --cluster ${cluster}`);
+  });
+
   it('reports an unhealthy replica', async () => {
     await docker('exec', replica, 'server', 'unwell');
     const fix = `zkd containers restart ${replica} --cluster ${cluster}`;

@@ -3,6 +3,7 @@ import { DEFAULT_ROOT } from '../../../services/registry/index.js';
 import type {
   AgentStatus,
   BalancerStatus,
+  ReplicaStatus,
   ServiceProblem,
   ServicesStatus,
   ServiceStatus,
@@ -13,6 +14,8 @@ import { shortenImage } from '../common/image-column.js';
 import { renderTable, type Column } from '../common/list.js';
 
 type Location = Pick<AgentStatus, 'root' | 'chroot'>;
+
+const OUT_OF_SERVICE = new Set(['stopped', 'paused', 'drained', 'restarting', 'disabled']);
 
 const isDefault = ({ root, chroot }: Location): boolean => root === DEFAULT_ROOT && chroot === null;
 const formatLocation = ({ root, chroot }: Location): string => (chroot === null ? root : `${root} in ${chroot}`);
@@ -81,10 +84,14 @@ function renderProblem({ kind, message, fix }: ServiceProblem<string>, style: St
 
 /** Names the replicas that are out of service on purpose, which is no problem by itself. */
 function renderOutOfService({ replicas }: ServiceStatus, style: Style): string[] {
-  const idle = replicas.filter(({ condition }) => ['stopped', 'drained', 'restarting', 'disabled'].includes(condition));
-  const byCondition = Map.groupBy(idle, ({ condition }) => condition);
+  const idle = replicas.filter(({ condition }) => OUT_OF_SERVICE.has(condition));
+  const byCondition = Map.groupBy(idle, formatCondition);
   return Array.from(byCondition, ([condition, group]) => {
     const names = group.map(({ name }) => name).join(', ');
     return `${style.warning('!')} ${names}: ${condition}`;
   });
+}
+
+function formatCondition({ condition, exitCode }: ReplicaStatus): string {
+  return exitCode === null || exitCode === 0 ? condition : `${condition} (exit code ${exitCode})`;
 }

@@ -9,7 +9,7 @@ import { RUN_LABEL } from '../ownership/run-label.js';
 import { filterFlags, isFilterTerm, networkFilter, type ContainerFilter } from '../records/container-filter.js';
 import { SERVICE_LABEL } from '../records/labels.js';
 import type { AgentPresence } from './running-agent.js';
-import { findObstacleToRepeat, type RecordFlag } from './stored-rules.js';
+import { findObstacleToRepeat, type StoredRules } from './stored-rules.js';
 
 export interface MissingAgent {
   readonly root: string;
@@ -29,39 +29,48 @@ export interface MissingAgent {
   readonly needsOwnAgent?: boolean;
 }
 
-/** The values of these flags are not stored, so the user has to fill them in. */
-const PLACEHOLDERS: Readonly<Record<RecordFlag, string>> = {
-  advertise: 'MODE',
-  'host-address': 'ADDRESS',
-  network: 'NAME',
-  tag: 'TAG',
-  payload: 'FORMAT',
-};
-
-/** Returns the shortest command after which an agent runs, and selects the same containers as the last one. */
+/**
+ * Returns the shortest command after which an agent runs, and selects the same containers as the last one. If zkd does
+ * not know all flags of that one, it returns a sentence, because a command would run with a placeholder as the value.
+ */
 export function startAgentCommand(agent: AgentPresence, missing: MissingAgent): Advice {
+  const { stored } = agent;
+  const unknownFlags = listCustomFlags(stored);
+  if (stored && !stored.filter.every(isFilterTerm)) unknownFlags.unshift('--filter');
+  if (unknownFlags.length > 0)
+    return advice`Start the agent again as before, because zkd does not know its ${unknownFlags.join(' and ')}`;
   const owners = (missing.unregistered ?? []).flatMap((container) => readOwner(container).servers.cluster ?? []);
   const cluster = missing.cluster ?? owners[0];
-  const ownAgent = ownAgentCommand(agent, { ...missing, cluster });
+  // Without the stored filter, the agent would clear it.
+  const ownAgent = ownAgentCommand(agent, stored?.filter ?? suggestFilter({ ...missing, cluster }), missing);
   if (cluster === undefined || !isRepairedByStart(agent, { ...missing, cluster })) return ownAgent;
   return withFallback(cmd`zkd cluster start ${cluster}`, ownAgent);
 }
 
-export const describeAgentWait = (command: Advice): Advice =>
-  advice`No agent is running to register containers, so zkd waits for one. To start it: ${command}`;
+/**
+ * Returns the command for an agent that differs from the last one only in a filter that includes the replicas. There is
+ * none while the user's agent is running, or if zkd does not know its flags.
+ */
+export function replaceFilterCommand(agent: AgentPresence, missing: MissingAgent): Advice | undefined {
+  const isKnown = agent.state === 'running' ? agent.givesWay : listCustomFlags(agent.stored).length === 0;
+  return isKnown ? ownAgentCommand(agent, suggestFilter(missing), missing) : undefined;
+}
 
-function ownAgentCommand({ stored }: AgentPresence, missing: MissingAgent): Advice {
+/** Appends the result of {@link startAgentCommand} to a sentence about a missing agent. */
+export const withAgentAdvice = (finding: string, start: Advice): Advice =>
+  start.commands.length === 0 ? advice`${finding}. ${start}` : advice`${finding}. To start one: ${start}`;
+
+export const describeAgentWait = (start: Advice): Advice =>
+  withAgentAdvice('No agent is running to register containers, so zkd waits for one', start);
+
+/** The values of these flags are not stored. */
+const listCustomFlags = (stored: StoredRules | undefined): string[] =>
+  stored?.flags?.customFlags.map((name) => `--${name}`) ?? [];
+
+function ownAgentCommand({ stored, rules }: AgentPresence, filter: ContainerFilter, missing: MissingAgent): Advice {
   const { root, targetFlags = [] } = missing;
-  const { isExplicit = true, customFlags = [] } = stored?.flags ?? {};
-  // Without the stored filter, the agent would clear it.
-  const filter = stored?.filter.map((term) => (isFilterTerm(term) ? term : 'KEY=VALUE')) ?? suggestFilter(missing);
-  const flags = [
-    ...(isExplicit ? ['--explicit'] : []),
-    '--detach',
-    ...filterFlags(filter),
-    ...customFlags.flatMap((name) => [`--${name}`, PLACEHOLDERS[name]]),
-    ...rootFlags(root),
-  ];
+  const { isExplicit = true } = stored?.flags ?? rules ?? {};
+  const flags = [...(isExplicit ? ['--explicit'] : []), '--detach', ...filterFlags(filter), ...rootFlags(root)];
   return cmd`zkd containers agent ${flags} ${targetFlags}`;
 }
 

@@ -22,7 +22,7 @@ const RULES_VERSION = 2;
 
 /** The flags of an agent that change the content of its records. */
 const RECORD_FLAGS = ['advertise', 'host-address', 'network', 'tag', 'payload'] as const;
-export type RecordFlag = (typeof RECORD_FLAGS)[number];
+type RecordFlag = (typeof RECORD_FLAGS)[number];
 
 export interface StoredRules {
   /** The name of the agent's ensemble, if the agent knows it. */

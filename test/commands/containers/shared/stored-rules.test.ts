@@ -47,16 +47,26 @@ describe("after the user's agent, zkd", () => {
   });
 
   it.each([
-    ['--advertise published', '--advertise MODE'],
-    ['--host-address 10.0.0.5', '--host-address ADDRESS'],
-    ['--network zkd-zk', '--network NAME'],
-    ['--tag canary', '--tag TAG'],
-    ['--payload spring', '--payload FORMAT'],
-  ])('starts none if that had %s, and names the flag without its value', async (flags, suggested) => {
-    await run(`containers:agent --once ${flags}`);
-    expect((await run('cluster:start zk')).stderr).toContain(`zkd containers agent --detach ${suggested}`);
+    ['--advertise', 'published'],
+    ['--host-address', '10.0.0.5'],
+    ['--network', 'zkd-zk'],
+    ['--tag', 'canary'],
+    ['--payload', 'spring'],
+  ])('starts none if that had %s, and names the flag without a command', async (flag, value) => {
+    await run(`containers:agent --once ${flag} ${value}`);
+    const { stderr } = await run('cluster:start zk');
+    expect(stderr).toContain(`/docker. Start the agent again as before, because zkd does not know its ${flag}\n`);
+    expect(stderr).not.toContain('zkd containers agent');
     expect(agents.started).toEqual([]);
-    expect(world.znodes.text(leasePath)).not.toContain(flags.split(' ')[1]);
+    expect(world.znodes.text(leasePath)).not.toContain(value);
+  });
+
+  it.each(['--connect', 'name=('])('starts none for the filter %s, and suggests no command', async (term) => {
+    store({ ...RULES, filter: [term] });
+    const { stderr } = await run('cluster:start zk');
+    expect(stderr).toContain('zkd does not know its --filter');
+    expect(stderr).not.toMatch(/zkd containers agent|--connect/);
+    expect(agents.started).toEqual([]);
   });
 
   it('starts none after that of 0.12.0, and suggests its filter', async () => {
@@ -74,8 +84,6 @@ describe("after the user's agent, zkd", () => {
     { isExplicit: 'no' },
     { customFlags: ['auth-file'] },
     { filter: 'name=web' },
-    { filter: ['--connect'] },
-    { filter: ['name=('] },
   ])('starts none for the rules %j', async (change) => {
     store({ ...RULES, ...change });
     const { stderr } = await run('cluster:start zk');
