@@ -28,14 +28,9 @@ export interface BalancerFacts {
   readonly networksToJoin: readonly string[];
 }
 
-export async function readBalancerFacts(
-  engine: Engine,
-  facts: RegistryFacts,
-  isSelected: (service: string) => boolean,
-): Promise<BalancerFacts[]> {
+export async function readBalancerFacts(engine: Engine, facts: RegistryFacts): Promise<BalancerFacts[]> {
   const { session, identity, root } = facts;
-  const isCandidate = ({ creation }: Balancer): boolean =>
-    creation.registry.root === root && isSelected(creation.service);
+  const isCandidate = ({ creation }: Balancer): boolean => creation.registry.root === root;
   const onEngine = await findBalancers(engine);
   // Their owners are found with the registry's id, which a user without balancers may not be allowed to read.
   if (!onEngine.some(isCandidate)) return [];

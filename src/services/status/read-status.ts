@@ -1,5 +1,5 @@
 /** Combines what `containers ls`, `config status` and `lb ls` report into one status for each service. */
-import { isUp } from '../../engine/index.js';
+import { isUp, type Engine } from '../../engine/index.js';
 import { compare } from '../../runtime/compare.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { readDeliveryStatus, type DeliveryStatus } from '../configuration/index.js';
@@ -33,7 +33,7 @@ export async function readServicesStatus(request: StatusRequest): Promise<Servic
   const deliveries = new Map<ZooKeeperSession, Promise<DeliveryStatus>>();
   const readDeliveries = ({ session, identity }: RegistryFacts): Promise<DeliveryStatus> =>
     deliveries.getOrInsertComputed(session, () => readDeliveryStatus(session, { engine, view, identity }, signal));
-  const checks = assignReplicas(found).map((facts) => checkRegistry(facts, readDeliveries(facts), request));
+  const checks = assignReplicas(found).map((facts) => checkRegistry(facts, readDeliveries(facts), engine));
   const results = await Promise.all(checks);
   return {
     services: results.flatMap(({ services }) => services).sort((a, b) => compare(a.name, b.name)),
@@ -45,14 +45,10 @@ export async function readServicesStatus(request: StatusRequest): Promise<Servic
 async function checkRegistry(
   facts: RegistryFacts,
   readingDeliveries: Promise<DeliveryStatus>,
-  request: StatusRequest,
+  engine: Engine,
 ): Promise<RegistryStatus> {
-  const isSelected = (service: string): boolean => request.services?.includes(service) ?? true;
-  const [deliveries, balancers] = await Promise.all([
-    readingDeliveries,
-    readBalancerFacts(request.engine, facts, isSelected),
-  ]);
-  const names = listServiceNames(facts, balancers).filter(isSelected);
+  const [deliveries, balancers] = await Promise.all([readingDeliveries, readBalancerFacts(engine, facts)]);
+  const names = listServiceNames(facts, balancers);
   const services = names.map((name): ServiceFacts => {
     const replicas = describeReplicas(name, facts);
     const files = selectFiles(name, replicas, deliveries, facts.view.engine.name);

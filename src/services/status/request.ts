@@ -18,8 +18,6 @@ export interface StatusRequest {
   readonly engine: Engine;
   /** A labelled container that none of them has registered is expected in the first one that would select it. */
   readonly registries: readonly OpenRegistry[];
-  /** The names of the services to check. The default is all. */
-  readonly services?: readonly string[];
   /** Without this, a killed agent counts as running until its session expires. */
   readonly isRunning?: ProcessCheck;
   readonly signal?: AbortSignal;

@@ -4,11 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import { readServicesStatus, type ServicesStatus } from '../../../src/services/status/index.js';
+import type { ServicesStatus } from '../../../src/services/status/index.js';
 import { agentLeasePath } from '../../../src/services/registry/index.js';
 import { FakeAgentProcesses } from '../../fakes/fake-agent-processes.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
-import { openFakeSession } from '../../fakes/fake-session.js';
 import type { RunOptions } from '../../support/run-command.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 import { startAgent } from '../../support/worlds/registry-agent.js';
@@ -82,16 +81,6 @@ describe('with an agent', () => {
     await expect
       .poll(readStatus)
       .toMatchObject({ exitCode: 0, services: [{ ready: 3, registered: 3, images: ['web:1', 'web:2'] }] });
-  });
-
-  it('checks only the services that its caller selects', async () => {
-    await world.succeed('containers:run web:1 --service worker --port none --wait');
-    await world.succeed('lb:up web');
-    world.engine.exit('web-1', 1);
-    await using session = await openFakeSession(world.znodes);
-    const registries = [{ session, root: '/docker', identity: { cluster: 'zk' } }];
-    const status = await readServicesStatus({ engine: world.engine, registries, services: ['worker'] });
-    expect(status).toMatchObject({ services: [{ name: 'worker' }], problems: [] });
   });
 
   it.each(['//', '/a/../b', '/a\0'])('ignores the invalid root %j of an agent', async (root) => {
