@@ -3,6 +3,7 @@ import {
   findEmptyCollections,
   findSecrets,
   formatYaml,
+  selectReadableCollections,
   type Configuration,
   type CollectionType,
   type ValueType,
@@ -24,7 +25,7 @@ interface ExportedKey {
 
 export interface ExportResult {
   readonly keys: readonly ExportedKey[];
-  /** The lists and empty objects, except secret ones that are empty. */
+  /** The lists and empty objects, except secret ones that are empty, and those with unreadable keys. */
   readonly collections: readonly { readonly key: string; readonly type: CollectionType }[];
   readonly version: number;
 }
@@ -47,7 +48,7 @@ export async function exportKeys({ configuration, secrets }: ExportSource, outpu
   const { keys, revision } = configuration;
   const values = new Map<string, YamlValue>(keys);
   for (const key of secrets) values.set(key, { value: null });
-  const collections = new Map([...configuration.collections].filter(([key]) => !secrets.has(key)));
+  const collections = new Map([...selectReadableCollections(configuration)].filter(([key]) => !secrets.has(key)));
   if (!output.isJson) await output.writeFile(await formatYaml(values, { collections, isExport: true }));
   const exported = Array.from(keys.values(), ({ key, value, type = null }): ExportedKey => {
     if (secrets.has(key)) return { key, value: null, base64: null, secret: true, type: null };

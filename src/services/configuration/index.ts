@@ -50,6 +50,7 @@ export { checkFile, runReloadCommand, sendReloadSignal, type FileCommand } from 
 export { resolveOwner } from './files/file-owner.js';
 export { followConfiguration, followDespiteErrors, type FollowRequest } from './store/follow.js';
 export { formatYaml, type YamlValue } from './formats/format-yaml.js';
+export { selectReadableCollections } from './formats/readable-collections.js';
 export { isFolder, selectKey } from './store/get-key.js';
 export { reconcileDeliveries, type ReconcileRequest } from './delivery/reconcile-deliveries.js';
 export { KEY_FORMATS } from './formats/key-formats.js';

@@ -4,6 +4,7 @@ import type { Configuration } from '../store/read.js';
 import type { CollectionChange } from '../store/plan.js';
 import { enclosingNamesOf, findEnclosingNames, type CollectionType } from '../store/types.js';
 import type { ConfigurationFile } from './configuration-file.js';
+import { selectReadableCollections } from './readable-collections.js';
 
 export interface CollectionDifference extends CollectionChange {
   readonly before: CollectionType | null;
@@ -45,14 +46,15 @@ export function hasChangedForm(key: string, stored: Configuration, file: Configu
 
 /** Returns the differences. One is implied if a difference inside the collection already shows it. */
 export function compareCollections(
-  { keys, collections: stored }: Configuration,
+  configuration: Configuration,
   file: ConfigurationFile,
   { differentKeys, isUnreadable }: ComparisonContext,
 ): CollectionDifference[] {
+  const { keys, collections: stored } = configuration;
   const { apps, values, collections } = file;
   const stated = [...collections].filter(([key, type]) => stored.get(key) !== type && !isUnreadable(key));
   // `!secret` also keeps an empty collection.
-  const omitted = [...stored].filter(
+  const omitted = [...selectReadableCollections(configuration)].filter(
     ([key]) => apps.has(appOf(key)) && !collections.has(key) && values.get(key) !== null,
   );
   if (stated.length + omitted.length === 0) return [];

@@ -17,7 +17,7 @@ export interface YamlValue {
 
 export interface YamlOptions {
   readonly collections?: Collections;
-  /** Whether {@link parseYaml} must read the same bytes and types from the file. */
+  /** Whether {@link parseYaml} must read the same keys, bytes and types from the file. */
   readonly isExport?: boolean;
 }
 
@@ -27,7 +27,7 @@ export async function formatYaml(
   { collections = new Map(), isExport = false }: YamlOptions = {},
 ): Promise<string> {
   const yaml = await import('yaml');
-  const content = new YamlBuilder(yaml, isExport).build(buildDocument(values, collections));
+  const content = new YamlBuilder(yaml, isExport).build(buildDocument(values, collections, { keepsIndexes: isExport }));
   const document = new yaml.Document(content, { compat: 'yaml-1.1', customTags: ['binary', NUMBER_TAG] });
   const text = document.toString({ lineWidth: 0 });
   // These characters occur only in double quotes, where the library does not escape all of them.

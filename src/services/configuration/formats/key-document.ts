@@ -22,10 +22,16 @@ interface Branch<Value> {
   children?: Map<string, Branch<Value>>;
 }
 
+export interface DocumentOptions {
+  /** Whether a list with a gap keeps its brackets. Otherwise, the elements after the gap move up. */
+  readonly keepsIndexes?: boolean;
+}
+
 /** Builds the document of sorted keys. Keys such as `hosts[0]` become a list only if `collections` has that list. */
 export function buildDocument<Value extends object>(
   values: ReadonlyMap<string, Value>,
   collections: Collections,
+  options: DocumentOptions = {},
 ): DocumentNode<Value> {
   const root: Branch<Value> = { position: 0 };
   const names = [...values.keys(), ...collections.keys()];
@@ -39,19 +45,23 @@ export function buildDocument<Value extends object>(
     branch.value = values.get(name);
     branch.collection = collections.get(name);
   }
-  return { kind: 'object', fields: fieldsOf(root) };
+  return { kind: 'object', fields: fieldsOf(root, options) };
 }
 
 /** A key cannot be both a value and an object, so its children are then written next to it: `db` and `db.url`. */
-function fieldsOf<Value>({ children = new Map() }: Branch<Value>, prefix = ''): Field<Value>[] {
-  const lists = new Lists<Value>(children);
+function fieldsOf<Value>(
+  { children = new Map() }: Branch<Value>,
+  options: DocumentOptions,
+  prefix = '',
+): Field<Value>[] {
+  const lists = new Lists<Value>(children, options);
   const fieldsOfChild = (name: string, branch: Branch<Value>): Field<Value>[] => {
     if (lists.isElement(name)) return [];
     const { value, position } = branch;
     const fullName = `${prefix}${name}`;
     if (value !== undefined) {
       const field: Field<Value> = { name: fullName, node: { kind: 'value', value }, position };
-      return branch.children ? [field, ...fieldsOf(branch, `${fullName}.`)] : [field];
+      return branch.children ? [field, ...fieldsOf(branch, options, `${fullName}.`)] : [field];
     }
     const isBrokenList = branch.collection === 'list' && !branch.children && !lists.isList(name);
     return isBrokenList ? [] : [{ name: fullName, node: lists.nodeOf(name, branch), position }];
@@ -64,12 +74,14 @@ const ELEMENT_INDEX = /\[(0|[1-9]\d{0,8})\]$/;
 /** The lists among the children of one branch, where an element is a sibling of its list. */
 class Lists<Value> {
   readonly #siblings: ReadonlyMap<string, Branch<Value>>;
+  readonly #options: DocumentOptions;
   readonly #elements = new Map<string, { readonly name: string; readonly index: number }[]>();
   readonly #listsByElement = new Map<string, string>();
   readonly #isList = new Map<string, boolean>();
 
-  constructor(siblings: ReadonlyMap<string, Branch<Value>>) {
+  constructor(siblings: ReadonlyMap<string, Branch<Value>>, options: DocumentOptions) {
     this.#siblings = siblings;
+    this.#options = options;
     for (const name of siblings.keys()) {
       const match = ELEMENT_INDEX.exec(name);
       const list = name.slice(0, match?.index);
@@ -84,7 +96,10 @@ class Lists<Value> {
     return this.#isList.getOrInsertComputed(name, () => {
       const branch = this.#siblings.get(name);
       if (branch?.collection !== 'list' || branch.value !== undefined || branch.children) return false;
-      return this.#elements.get(name)?.every((element) => this.#isSingleNode(element.name)) ?? true;
+      const elements = this.#elements.get(name) ?? [];
+      const hasGap = elements.some(({ index }) => index >= elements.length);
+      if (hasGap && this.#options.keepsIndexes) return false;
+      return elements.every((element) => this.#isSingleNode(element.name));
     });
   }
 
@@ -93,10 +108,11 @@ class Lists<Value> {
     return list !== undefined && this.isList(list);
   }
 
-  /** Returns the node of a sibling. The elements of a list move up if one before them was removed. */
+  /** Returns the node of a sibling. */
   nodeOf(name: string, branch: Branch<Value>): DocumentNode<Value> {
     if (branch.value !== undefined) return { kind: 'value', value: branch.value };
-    if (branch.collection !== 'list' || !this.isList(name)) return { kind: 'object', fields: fieldsOf(branch) };
+    if (branch.collection !== 'list' || !this.isList(name))
+      return { kind: 'object', fields: fieldsOf(branch, this.#options) };
     const ordered = this.#elements.get(name)?.toSorted((a, b) => a.index - b.index) ?? [];
     const elements = ordered.map((element) => this.nodeOf(element.name, this.#siblings.get(element.name) ?? branch));
     return { kind: 'list', elements };
