@@ -68,11 +68,14 @@ export function flattenDocument(root: LocatedValue, context: FlattenContext): Fl
       const key = parseKey(path);
       apps.add(appOf(key));
       if (leaf.type === 'list') lists.set(key, leaf.value);
-      // An empty application is no object. It only names the application for --prune.
-      if (leaf.type === 'list' || key !== appOf(key)) collections.set(key, leaf.type);
+      // An application is no collection. An empty one only names the application for --prune.
+      if (key !== appOf(key)) collections.set(key, leaf.type);
       return;
     }
     const entry = entryOf(path, line, leaf.value, leaf.type);
+    // jq prints null for a missing field, and --prune would then remove all keys.
+    if (leaf.type === 'null' && entry.key === appOf(entry.key))
+      throw new ZkdError('usage', `the application "${entry.key}" is null: use {} for no keys`);
     apps.add(appOf(entry.key));
     const earlierLine = linesByName.get(entry.name);
     if (earlierLine !== undefined) {
