@@ -35,6 +35,8 @@ export interface Configuration {
   readonly keys: ReadonlyMap<string, ConfigurationKey>;
   /** The lists and empty objects that files have stated. */
   readonly collections: Collections;
+  /** Whether the only prefix is itself a collection, which `collections` leaves out. */
+  readonly isCollection?: boolean;
   /** The nodes that the session has no permission to read. The nodes below them are not read either. */
   readonly denied: readonly string[];
 }
@@ -190,6 +192,7 @@ function configurationOf({ state, tree, staged, types }: Snapshot, prefixes: Pre
     revision: state.revision,
     keys: new Map(selected.sort(([a], [b]) => compare(a, b))),
     collections: selectCollections(types, tree, prefixes),
+    isCollection: typeof prefixes === 'string' && types.collectionTypeOf(prefixes, tree) !== undefined,
     denied: tree.denied,
   };
 }
