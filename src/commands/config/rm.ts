@@ -7,12 +7,15 @@ import { versionFlag } from '../../cli/flags/znode/znode.js';
 import { joinKey } from '../../cli/input/key-operands.js';
 import { formatKeyCount, renderChangedKey } from '../../cli/render/config/configuration.js';
 import {
-  appOf,
   findEmptyCollections,
   isFolder,
+  parentOf,
   readConfiguration,
+  readName,
   selectKey,
+  selectReadableCollections,
   type CollectionChange,
+  type Collections,
   type Configuration,
   type ConfigurationKey,
   type KeyChange,
@@ -26,6 +29,12 @@ import { missingOkFlag } from '../../cli/flags/common/missing-ok.js';
 interface RmResult extends ChangeDocument {
   /** How many of the keys are ephemeral znodes of live sessions. */
   readonly ephemeral: number;
+}
+
+/** What a name stands for. */
+interface FoundKeys extends Configuration {
+  /** The empty lists and objects, which count as keys. */
+  readonly empty: Collections;
 }
 
 export default class ConfigRm extends ConfigurationCommand<RmResult> {
@@ -76,38 +85,26 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
       });
     }
     return this.sessions.run(async (session, _, connection) => {
-      const result = await this.allowMissingIn({ session, connection }, { reason: 'no-key' }, () =>
-        recursive ? this.#removeBelow(session, root, key) : this.#removeKey(session, root, key, version),
-      );
-      return result ?? this.#reportMissing(session, root, key);
+      const found = withEmptyCollections(await readName(session, { root, name: key, signal: this.interruption() }));
+      const result = await this.allowMissingIn({ session, connection }, { reason: 'no-key' }, () => {
+        if (found.empty.has(key)) return this.#removeCollection(session, root, key, version);
+        return recursive ? this.#removeBelow(session, found, key) : this.#removeKey(session, found, key, version);
+      });
+      return result ?? { changed: [], version: found.revision, dryRun: this.isDryRun, ephemeral: 0 };
     });
   }
 
-  /** Returns the result for a key that does not exist. */
-  async #reportMissing(session: ZooKeeperSession, root: string, prefix: string): Promise<RmResult> {
-    const { revision } = await this.read(session, { root, prefix });
-    return { changed: [], version: revision, dryRun: this.isDryRun, ephemeral: 0 };
-  }
-
-  async #removeKey(session: ZooKeeperSession, root: string, key: string, version?: number): Promise<RmResult> {
-    const configuration = await readConfiguration(session, { root, prefix: key, signal: this.interruption() });
-    if (isFolder(configuration, key)) throw hasKeysBelowError(key, countKeys(configuration));
-    if (await this.#isEmptyCollection(session, configuration, key))
-      return this.#removeCollection(session, root, key, version);
-    const found = selectKey(configuration, key);
-    if (found.isEphemeral) this.output.printWarning(`"${key}" is an ephemeral znode of a live session`);
-    const changes = [{ ...removalOf(found), expected: version ?? found.version }];
-    const result = await this.change(session, { root, changes, collections: [collectionRemovalOf(key)] });
+  async #removeKey(session: ZooKeeperSession, found: FoundKeys, key: string, version?: number): Promise<RmResult> {
+    if (isFolder(found, key)) throw hasKeysBelowError(key, found);
+    const stored = selectKey(found, key);
+    if (stored.isEphemeral) this.output.printWarning(`"${key}" is an ephemeral znode of a live session`);
+    const changes = [{ ...removalOf(stored), expected: version ?? stored.version }];
+    // An empty collection that the value has hidden must not take its place.
+    const hidesEmptyCollection = found.collections.has(key) && countKeys(found) === 1;
+    const collections = hidesEmptyCollection ? [collectionRemovalOf(key)] : [];
+    const result = await this.change(session, { root: found.root, changes, collections });
     this.output.summarize(renderChangedKey({ key, action: 'deleted' }, result.dryRun));
-    return { ...result, ephemeral: found.isEphemeral ? 1 : 0 };
-  }
-
-  /** Whether the name stands for `[]` or `{}`. That needs all keys, because the elements of a list are not below it. */
-  async #isEmptyCollection(session: ZooKeeperSession, found: Configuration, name: string): Promise<boolean> {
-    if (countKeys(found) + found.denied.length > 0 || name === appOf(name)) return false;
-    const range = { root: found.root, prefix: appOf(name), signal: this.interruption() };
-    const { collections, keys } = await readConfiguration(session, range);
-    return findEmptyCollections(collections, keys).has(name);
+    return { ...result, ephemeral: stored.isEphemeral ? 1 : 0 };
   }
 
   async #removeCollection(session: ZooKeeperSession, root: string, key: string, version?: number): Promise<RmResult> {
@@ -118,22 +115,18 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
     return { ...result, ephemeral: 0 };
   }
 
-  async #removeBelow(session: ZooKeeperSession, root: string, prefix: string): Promise<RmResult> {
-    const configuration = await this.read(session, { root, prefix });
-    if (await this.#isEmptyCollection(session, configuration, prefix))
-      return this.#removeCollection(session, root, prefix);
-    checkHasKeys(configuration, prefix);
-    const keys = [...configuration.keys.values()];
-    const empty = findEmptyCollections(configuration.collections, configuration.keys);
+  async #removeBelow(session: ZooKeeperSession, found: FoundKeys, prefix: string): Promise<RmResult> {
+    const { root, collections, empty } = found;
+    this.reportDenied(found.denied);
+    checkHasKeys(found, prefix);
+    const keys = [...found.keys.values()];
     const ephemeral = keys.filter(({ isEphemeral }) => isEphemeral);
-    const description = `${formatKeyCount(keys.length + empty.size)} below "${prefix}"`;
+    const description = `${formatKeyCount(countKeys(found))} below "${prefix}"`;
     const subject = ephemeral.length === 0 ? description : `${description} (${ephemeral.length} ephemeral)`;
     const result = await this.change(session, {
       root,
       changes: keys.map(removalOf),
-      collections: [prefix, ...configuration.collections.keys()].map((key) =>
-        collectionRemovalOf(key, !empty.has(key)),
-      ),
+      collections: Array.from(collections.keys(), (key) => collectionRemovalOf(key, !empty.has(key))),
       steps: ephemeral.map(({ key }) => `${key} is an ephemeral znode of a live session`),
       questions: [{ text: `Remove ${subject}?` }],
     });
@@ -153,14 +146,18 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
   }
 }
 
-/** Counts the keys, including empty lists and objects. */
-const countKeys = ({ keys, collections }: Configuration): number =>
-  keys.size + findEmptyCollections(collections, keys).size;
+/** Finds the empty collections. One with unreadable keys is left out, because it must stay with them. */
+function withEmptyCollections(configuration: Configuration): FoundKeys {
+  const collections = selectReadableCollections(configuration);
+  return { ...configuration, collections, empty: findEmptyCollections(collections, configuration.keys) };
+}
 
-function checkHasKeys(configuration: Configuration, prefix: string): void {
-  if (countKeys(configuration) > 0) return;
+const countKeys = ({ keys, empty }: FoundKeys): number => keys.size + empty.size;
+
+function checkHasKeys(found: FoundKeys, prefix: string): void {
+  if (countKeys(found) > 0) return;
   // Without permission to read the keys, it is unknown whether there are any.
-  if (configuration.denied.length > 0) {
+  if (found.denied.length > 0) {
     throw new ZkdError('denied', `No permission to read the keys below "${prefix}"`, {
       suggestions: [aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH')],
     });
@@ -173,10 +170,15 @@ function checkHasKeys(configuration: Configuration, prefix: string): void {
 
 const collectionRemovalOf = (key: string, isImplied = true): CollectionChange => ({ key, type: null, isImplied });
 
-function hasKeysBelowError(prefix: string, count: number): ZkdError {
-  const message = `"${prefix}" has no value of its own, but ${formatKeyCount(count)} below it, which only --recursive removes`;
+function hasKeysBelowError(prefix: string, { keys, empty }: FoundKeys): ZkdError {
+  const content = keys.size > 0 ? formatKeyCount(keys.size + empty.size) : 'an empty list or object';
+  const message = `"${prefix}" has no value of its own, but ${content} below it, which only --recursive removes`;
+  // The elements of a list are in its folder, and only an export shows empty collections.
+  const isList = [...keys.keys(), ...empty.keys()].some((key) => key.startsWith(`${prefix}[`));
+  const folder = isList ? (parentOf(prefix) ?? prefix) : prefix;
+  const showKeys = empty.size > 0 ? cmd`zkd config export ${folder}` : cmd`zkd config ls ${folder}`;
   return new ZkdError('conflict', message, {
-    suggestions: [cmd`zkd config ls ${prefix}`, cmd`zkd config rm ${prefix} --recursive`],
+    suggestions: [showKeys, cmd`zkd config rm ${prefix} --recursive`],
     details: { reason: 'not-empty', key: prefix },
   });
 }

@@ -54,7 +54,7 @@ export { selectReadableCollections } from './formats/readable-collections.js';
 export { isFolder, selectKey } from './store/get-key.js';
 export { reconcileDeliveries, type ReconcileRequest } from './delivery/reconcile-deliveries.js';
 export { KEY_FORMATS } from './formats/key-formats.js';
-export { appOf, parseKey } from './store/keys.js';
+export { appOf, parentOf, parseKey } from './store/keys.js';
 export { FILE_FORMATS, type ConfigurationFile } from './formats/configuration-file.js';
 export { parseFile, type FileOptions } from './formats/parse-file.js';
 export {
@@ -65,9 +65,16 @@ export {
 } from './delivery/hand-over.js';
 export { isReloadDue, updateFile, previewFileUpdate, type OutputFile } from './files/update-file.js';
 export type { ChangedKey, CollectionChange, KeyChange } from './store/plan.js';
-export { findEmptyCollections, typeWithValue, type CollectionType, type ValueType } from './store/types.js';
+export {
+  findEmptyCollections,
+  typeWithValue,
+  type Collections,
+  type CollectionType,
+  type ValueType,
+} from './store/types.js';
 export { previewKeys } from './store/preview.js';
 export { readConfiguration, type Configuration, type ConfigurationKey, type KeyRange } from './store/read.js';
+export { readName } from './store/read-name.js';
 export { renderTemplate } from './templates/render-template.js';
 export { parseMaxUnavailable, type MaxUnavailable } from './delivery/rolling.js';
 export { runWithKeys, type OnChange, type RunListener, type RunWithKeysRequest } from './files/run-with-keys.js';
