@@ -28,7 +28,7 @@ export async function formatKeys(configuration: Configuration, { prefix, format 
     const variables = variablesOf(configuration, { prefix, upcase: true });
     return joinLines([...variables].map(([name, value]) => `${name}=${quoteForShell(textOf(value))}`));
   }
-  const merged = mergePrefixes(configuration, prefix);
+  const merged = mergePrefixes(configuration, prefix, { showsCollections: format !== 'properties' });
   const named = merged.keys;
   const ambiguous = named.find(
     (own) => own.key === own.prefix && named.some((other) => other !== own && other.name === own.name),

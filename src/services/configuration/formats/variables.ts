@@ -29,7 +29,7 @@ const MAX_TOTAL_BYTES = 1536 * 1024;
  * variable cannot contain. The error names the key.
  */
 export function variablesOf(configuration: Configuration, { prefix: prefixes, upcase }: VariableNaming): Variables {
-  const { keys } = mergePrefixes(configuration, prefixes, (name) => nameOf(name, upcase));
+  const { keys } = mergePrefixes(configuration, prefixes, { normalize: (name) => nameOf(name, upcase) });
   const variables = new Map<string, Buffer>();
   const keysByName = new Map<string, string>();
   for (const { key, value, name: relativeName } of keys) {
