@@ -148,6 +148,11 @@ export abstract class ReportingCommand extends Command {
     return passesTemplate({ name, flags: Object.keys(flags) }, this.argv, flags) ? templateFlag : undefined;
   }
 
+  /** The top-level fields that the template uses, if the command line has one. */
+  protected get templateFields(): readonly string[] {
+    return this.#template?.fields ?? [];
+  }
+
   /** Checks the template, if the command line has one. Returns the boolean flags that its fields require. */
   protected async prepareTemplate(isChanging: boolean): Promise<readonly string[]> {
     if (!this.#templateFlag) return [];

@@ -31,6 +31,10 @@ interface DefaultValue {
   readonly default: true;
 }
 
+/** Whether a template has fields, but none of those that list the keys of an application. */
+const asksForOneKey = (fields: readonly string[]): boolean =>
+  fields.length > 0 && !fields.includes('keys') && !fields.includes('collections');
+
 export default class ConfigGet extends ConfigurationCommand<GetResult | DefaultValue | ExportResult> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
@@ -67,7 +71,7 @@ For an application without a value of its own, it prints the keys as "zkd config
     const { args, flags } = await this.parse(ConfigGet);
     const { root } = flags;
     const key = joinKey(args.key, args.subkey, [cmd`zkd config get ${args.key.split('/', 1)}`]);
-    const mayListKeys = isApplication(key) && flags.default === undefined;
+    const mayListKeys = isApplication(key) && flags.default === undefined && !asksForOneKey(this.templateFields);
     try {
       const found = await this.sessions.run(async (session, signal) => {
         if (flags.default !== undefined) await warnIfChrootIsMissing(session, this.output);

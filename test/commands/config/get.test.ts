@@ -98,6 +98,10 @@ describe('config get APP', () => {
     },
   );
 
+  it.each(['{{.value}}', '{{.Version}}'])('exits with 3 for %s, which asks for one key', async (template) => {
+    expect(await world.run('get', ['orders', '--format', template])).toMatchObject({ exitCode: 3, stdout: '' });
+  });
+
   it('exits with 9 if some keys cannot be read, and with 11 if none can', async () => {
     expect(await world.run('get', ['shop'])).toMatchObject({ exitCode: 9, stdout: containing('blue') });
     world.znodes.put('/config/vault/token', { data: 'hidden', acl: RESTRICTED_ACL });

@@ -17,6 +17,8 @@ interface TemplateCall {
 }
 
 export interface CompiledTemplate {
+  /** The top-level fields that the template uses. */
+  readonly fields: readonly string[];
   /** The boolean flags that the command needs to provide the template's fields. */
   readonly requiredFlags: readonly string[];
   /** Yields the output in chunks of lines. `rows` replace those of the document. */
@@ -34,6 +36,7 @@ export function compileTemplate(text: string, call: TemplateCall): CompiledTempl
   const template = readTemplate(text, dot.fields);
   const fields = template.parts.flatMap((part) => (typeof part === 'string' ? [] : part.path.slice(0, 1)));
   return {
+    fields,
     requiredFlags: findRequiredFlags(command, fields),
     render: (document, layout, rows) => templateParts(template, rows ?? readRows(command, dot, document), layout),
   };
