@@ -28,7 +28,7 @@ import { checkYamlSize, withoutStackTraces } from './size-limits.js';
 import { joinDocuments, problemOfName } from './spring-documents.js';
 import { flattenDocument, SECRET, TOO_MANY_KEYS, type FlatDocument, type FlattenContext } from './yaml-entries.js';
 import { countCopiedNodes } from './yaml-copies.js';
-import { NUMBER_TAGS, readTypedScalar, TypedScalar } from './yaml-scalars.js';
+import { EXPLICIT_FLOAT, readTypedScalar, TypedScalar } from './yaml-scalars.js';
 
 interface ParseOptions {
   /** The application that all keys of the file belong to. If absent, the top level names the applications. */
@@ -106,7 +106,7 @@ function createParserOptions(lineCounter: Yaml.LineCounter): Parameters<typeof Y
     prettyErrors: false,
     logLevel: 'error',
     customTags: [
-      ...NUMBER_TAGS,
+      EXPLICIT_FLOAT,
       { tag: SECRET_TAG, resolve: () => SECRET },
       {
         tag: BINARY_TAG,

@@ -24,13 +24,11 @@ export class TypedScalar {
 }
 
 /** The tag that makes a number of a text such as `1.10`. */
-export const NUMBER_TAGS: readonly Yaml.ScalarTag[] = [
-  {
-    tag: FLOAT_TAG,
-    resolve: (text, onError) =>
-      findLiteralType(text) === 'number' ? new TypedScalar('number', text) : onError('not a number as JSON writes it'),
-  },
-];
+export const EXPLICIT_FLOAT: Yaml.ScalarTag = {
+  tag: FLOAT_TAG,
+  resolve: (text, onError) =>
+    findLiteralType(text) === 'number' ? new TypedScalar('number', text) : onError('not a number as JSON writes it'),
+};
 
 /** Whether a number has a zero at the end of its fraction or at the start of its exponent, as a version may have. */
 export const hasRedundantZeros = (number: string): boolean => /\.\d*0($|e)|e[+-]?0\d/i.test(number);
