@@ -54,7 +54,7 @@ export { selectReadableCollections } from './formats/readable-collections.js';
 export { isFolder, selectKey } from './store/get-key.js';
 export { reconcileDeliveries, type ReconcileRequest } from './delivery/reconcile-deliveries.js';
 export { KEY_FORMATS } from './formats/key-formats.js';
-export { appOf, parentOf, parseKey } from './store/keys.js';
+export { parentOf, parseKey } from './store/keys.js';
 export { FILE_FORMATS, type ConfigurationFile } from './formats/configuration-file.js';
 export { parseFile, type FileOptions } from './formats/parse-file.js';
 export {
