@@ -12,6 +12,7 @@ import {
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Output } from '../output/output.js';
 import { dataDocument } from '../render/znode/znode.js';
+import { reportDeniedTypes } from './denied-types.js';
 
 interface ExportedKey {
   readonly key: string;
@@ -45,7 +46,8 @@ export async function concealSecrets(session: ZooKeeperSession, configuration: C
 
 /** Prints the keys as YAML, unless the output is JSON, and returns their document. */
 export async function exportKeys({ configuration, secrets }: ExportSource, output: Output): Promise<ExportResult> {
-  const { keys, revision } = configuration;
+  const { keys, revision, deniedTypes = [] } = configuration;
+  reportDeniedTypes(deniedTypes, output);
   const values = new Map<string, YamlValue>(keys);
   for (const key of secrets) values.set(key, { value: null });
   const collections = new Map([...selectReadableCollections(configuration)].filter(([key]) => !secrets.has(key)));

@@ -9,7 +9,8 @@ import {
   showSecretsFlag,
   skipConditionalFlag,
 } from '../../cli/flags/config/keys.js';
-import { isExtra, type KeyDifference } from '../../services/configuration/index.js';
+import { reportDeniedTypes } from '../../cli/shared/denied-types.js';
+import { findCertainDifferences, isExtra, type KeyDifference } from '../../services/configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
 interface DiffResult {
@@ -49,7 +50,9 @@ export default class ConfigDiff extends ConfigurationCommand<DiffResult> {
     const different = await this.sessions.run(async (session) => {
       const comparison = await this.compare(session, flags.root, file);
       this.reportDenied(comparison.denied);
-      const differences = comparison.differences.filter((difference) => !flags['ignore-extra'] || !isExtra(difference));
+      reportDeniedTypes(comparison.deniedTypes, this.output);
+      const certain = findCertainDifferences(comparison);
+      const differences = certain.filter((difference) => !flags['ignore-extra'] || !isExtra(difference));
       this.output.print(await this.describeDifferences(session, differences, flags));
       if (differences.length > 0 && differences.every(isExtra))
         this.output.printInfo(

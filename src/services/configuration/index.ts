@@ -37,6 +37,7 @@ export { parseFilePath, parseTarget, type NamedTarget, type TargetSelector } fro
 export {
   changesOf,
   compareWithFile,
+  findCertainDifferences,
   conditionsOf,
   collectionChangesOf,
   isExtra,
@@ -91,3 +92,4 @@ export { watchKeys } from './store/watch-keys.js';
 export const CONFIGURATION_ROOT = '/config';
 export type { Skip, SkippedContainer } from './delivery/skips.js';
 export { type StartFile, mayMissStartFiles, missingStartFilesError } from './delivery/start-files.js';
+export { describeDeniedTypes, type DeniedTypes } from './store/denied-types.js';

@@ -38,6 +38,7 @@ export function renderDifference(difference: KeyDifference, isSecret: boolean, s
   const { kind, before, after, collection } = difference;
   const name = renderKey(difference, style);
   if (isSecret) return `${name}  ${style.faint('secret')}`;
+  if (difference.hasElements) return `${name}  (${collection?.before ?? 'untyped'} -> list)`;
   if (collection) {
     const sides = [collection.before, collection.type].flatMap((type) => (type ? EMPTY_COLLECTIONS[type] : []));
     return `${name}  ${style.faint(sides.join(' -> '))}`;

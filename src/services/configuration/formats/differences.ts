@@ -3,6 +3,7 @@ import { hasReason, ZkdError } from '../../../errors.js';
 import { NO_SPACE_AFTER_COLON, invalidFileError } from '../../../runtime/text/yaml-problems.js';
 import { parentPath } from '../../../zookeeper/index.js';
 import { appOf, isBelow, keyOfPath } from '../store/keys.js';
+import type { DeniedTypes } from '../store/denied-types.js';
 import type { CollectionChange, KeyChange } from '../store/plan.js';
 import type { Configuration, ConfigurationKey } from '../store/read.js';
 import { aboutCredentials, cmd } from '../../../runtime/text/suggestion.js';
@@ -31,6 +32,8 @@ export interface KeyDifference {
   readonly type?: StatedType;
   /** Set if the key is a list or an empty object, which has no value. */
   readonly collection?: CollectionDifference;
+  /** Whether the file's list has elements. They do not differ, but are not yet stored as a list. */
+  readonly hasElements?: boolean;
 }
 
 export interface KeyComparison extends Pick<ConfigurationFile, 'ambiguities' | 'types'> {
@@ -48,6 +51,8 @@ export interface KeyComparison extends Pick<ConfigurationFile, 'ambiguities' | '
   readonly unreadable: readonly string[];
   /** Unreadable nodes of the file's applications, which may contain more keys. */
   readonly denied: readonly string[];
+  /** The unreadable types of the file's applications. */
+  readonly deniedTypes: readonly DeniedTypes[];
 }
 
 /**
@@ -64,7 +69,7 @@ export function prefixOf(apps: ReadonlySet<string>): string | undefined {
  * unchanged if the file marks it as `!secret`.
  */
 export function compareWithFile(configuration: Configuration, file: ConfigurationFile): KeyComparison {
-  const { root, keys, denied } = configuration;
+  const { root, keys, denied, deniedTypes = [] } = configuration;
   const { apps, values, types, ambiguities } = file;
   const differences: KeyDifference[] = [];
   const unchanged: ConfigurationKey[] = [];
@@ -92,7 +97,7 @@ export function compareWithFile(configuration: Configuration, file: Configuratio
   }
   const differentKeys = differences.map(({ key }) => key);
   const collections = compareCollections(configuration, file, { differentKeys, isUnreadable });
-  for (const collection of collections) if (!collection.isImplied) differences.push(differenceOf(collection));
+  for (const collection of collections) if (!collection.isImplied) differences.push(differenceOf(collection, file));
   return {
     differences: differences.sort((a, b) => compare(a.key, b.key)),
     collections,
@@ -102,6 +107,7 @@ export function compareWithFile(configuration: Configuration, file: Configuratio
     unreadable,
     ambiguities,
     denied: unreadableNodes.map(({ path }) => path),
+    deniedTypes: deniedTypes.filter(({ scope }) => apps.has(appOf(scope))),
   };
 }
 
@@ -112,10 +118,21 @@ function isSameValue({ value, type }: ConfigurationKey, after: Buffer, stated: S
   return (type ?? 'string') === (stated ?? 'string') && !differsWithoutType(value);
 }
 
-function differenceOf(collection: CollectionDifference): KeyDifference {
+/** Returns the differences except those that an unreadable type may explain. */
+export function findCertainDifferences({ differences, deniedTypes }: KeyComparison): KeyDifference[] {
+  const isOnlyMissingType = ({ before, after, collection }: KeyDifference): boolean => {
+    if (collection) return collection.before === null;
+    return before !== null && after !== null && before.type === undefined && before.value.equals(after);
+  };
+  const isDenied = ({ key }: KeyDifference): boolean => deniedTypes.some(({ scope }) => isBelow(scope, key));
+  return differences.filter((difference) => !isDenied(difference) || !isOnlyMissingType(difference));
+}
+
+function differenceOf(collection: CollectionDifference, { lists }: ConfigurationFile): KeyDifference {
   const { key, type, before } = collection;
   const common = { key, before: null, after: null, collection };
   if (type === null) return { ...common, kind: 'extra', isReplaced: !collection.isExtra };
+  if ((lists.get(key) ?? 0) > 0) return { ...common, kind: 'changed', isReplaced: false, hasElements: true };
   return { ...common, kind: before === null ? 'missing' : 'changed', isReplaced: false };
 }
 

@@ -1,13 +1,13 @@
 /** Formats the keys below a prefix as a file for other programs. */
 import { ZkdError } from '../../../errors.js';
 import { bytesOf, isPlainText, textOf } from './bytes-as-text.js';
-import type { Prefixes } from '../store/keys.js';
+import { isRelevantToPrefix, type Prefixes } from '../store/keys.js';
 import type { Configuration } from '../store/read.js';
-import { findLiteralType } from '../store/types.js';
+import { adviceForDeniedTypes, describeDeniedTypes } from '../store/denied-types.js';
 import { variablesOf } from './variables.js';
 import { formatJson } from './format-json.js';
 import { formatYaml } from './format-yaml.js';
-import { mergePrefixes, type NamedKey } from './merge-prefixes.js';
+import { mergePrefixes } from './merge-prefixes.js';
 
 export const KEY_FORMATS = ['dotenv', 'json', 'yaml', 'properties'] as const;
 export type KeyFormat = (typeof KEY_FORMATS)[number];
@@ -37,7 +37,7 @@ export async function formatKeys(configuration: Configuration, { prefix, format 
     throw new ZkdError('conflict', `"${ambiguous.key}" and a key below it would both be named "${ambiguous.name}"`, {
       details: { prefix: ambiguous.prefix },
     });
-  if (format !== 'properties') named.forEach(checkTypesReadable);
+  if (format !== 'properties') checkTypesReadable(configuration, prefix);
   const collections = new Map(merged.collections.map(({ name, type }) => [name, type]));
   if (format === 'yaml')
     return Buffer.from(await formatYaml(new Map(named.map((key) => [key.name, key])), { collections }));
@@ -71,17 +71,14 @@ function quoteForShell(text: string): string {
   return needsDoubleQuotes ? `"${text.replace(/[\\"$`]/g, '\\$&')}"` : `'${text}'`;
 }
 
-/** Throws `denied` if a key might be a number, a boolean, null or in a list, and its types are not readable. */
-function checkTypesReadable({ key, value, deniedTypes: path }: NamedKey): void {
-  if (path === undefined || (findLiteralType(value.toString()) === undefined && !/\[\d+\]/.test(key))) return;
-  throw new ZkdError(
-    'denied',
-    `No permission to read the type of "${key}", whose ACL has changed since it was applied`,
-    {
-      details: { reason: 'no-auth', key, path },
-      suggestions: [`Apply the key's file again, or give "${path}" the ACL of the key`],
-    },
-  );
+/** Throws `denied` if the file might need a type that is not readable. */
+function checkTypesReadable({ deniedTypes }: Configuration, prefix: Prefixes): void {
+  const denied = deniedTypes?.find(({ scope }) => isRelevantToPrefix(scope, prefix));
+  if (!denied) return;
+  throw new ZkdError('denied', describeDeniedTypes(denied), {
+    details: { reason: 'no-auth', key: denied.scope, path: denied.path },
+    suggestions: adviceForDeniedTypes(denied),
+  });
 }
 
 const NAMED_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t', '\f': '\\f' };

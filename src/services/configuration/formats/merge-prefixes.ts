@@ -10,7 +10,7 @@ interface Named {
   readonly name: string;
 }
 
-export interface NamedKey extends Named, Pick<ConfigurationKey, 'key' | 'value' | 'type' | 'deniedTypes'> {
+export interface NamedKey extends Named, Pick<ConfigurationKey, 'key' | 'value' | 'type'> {
   readonly prefix: string;
 }
 
@@ -71,14 +71,7 @@ export function mergePrefixes(
 function selectLayer(configuration: Configuration, prefix: string): Layer {
   const keys = [...configuration.keys]
     .filter(([key]) => isBelow(prefix, key))
-    .map(([key, { value, type, deniedTypes }]) => ({
-      name: nameBelow(prefix, key),
-      key,
-      prefix,
-      value,
-      type,
-      deniedTypes,
-    }));
+    .map(([key, { value, type }]) => ({ name: nameBelow(prefix, key), key, prefix, value, type }));
   const collections = [...configuration.collections]
     .filter(([key]) => key !== prefix && isBelow(prefix, key))
     .map(([key, type]) => ({ name: nameBelow(prefix, key), type }));

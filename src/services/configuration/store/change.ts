@@ -6,7 +6,6 @@
 import { randomBytes } from 'node:crypto';
 import { mayBeDone, ZkdError } from '../../../errors.js';
 import type { TransactionStep, ZooKeeperSession } from '../../../zookeeper/index.js';
-import { AclCache } from './acl-cache.js';
 import {
   repeatedConnectionLossError,
   backOff,
@@ -92,8 +91,7 @@ async function tryToChange(
     if (!isWriteConflict(error)) throw error;
     onConflict(error as Error);
   };
-  const acls = new AclCache(session);
-  const types = await planTypes(session, request, { state, prepared, acls }).catch(recordConflict);
+  const types = await planTypes(session, request, { state, prepared }).catch(recordConflict);
   if (!types) return undefined;
   // The types come last, because they do not apply to znodes that are created after them.
   const steps = [...prepared.plan.steps, ...types.steps];
@@ -116,7 +114,7 @@ async function tryToChange(
   const keys = [...changes.map(({ key }) => key), ...typedNames];
   const decision = { root, state, change, keys };
   const committing = isStaged
-    ? decideStaged(session, { ...decision, changes, prepared, typeSteps: types.steps, capacity, acls })
+    ? decideStaged(session, { ...decision, changes, prepared, typeSteps: types.steps, capacity })
     : commit(session, { ...decision, steps: await withChecks(session, steps, prepared.plan.checks) });
   const revision = await committing.catch(recordConflict);
   if (revision === undefined) return undefined;

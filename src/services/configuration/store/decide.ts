@@ -12,7 +12,6 @@ import {
   type TransactionStep,
   type ZooKeeperSession,
 } from '../../../zookeeper/index.js';
-import type { AclCache } from './acl-cache.js';
 import { commit, stateStep, writeConflictError, type Commit } from './commit.js';
 import type { KeyChange } from './plan.js';
 import { ensureNode, readAcls, type PreparedPlan } from './prepare.js';
@@ -26,7 +25,6 @@ export interface Decision extends Omit<Commit, 'steps'> {
   readonly prepared: PreparedPlan;
   /** The steps that write the records of types. */
   readonly typeSteps: readonly TransactionStep[];
-  readonly acls: AclCache;
   /** The number of bytes that fit into a transaction. */
   readonly capacity: number;
 }
@@ -91,7 +89,7 @@ async function buildStagedParts(decision: Decision): Promise<StagedPart[]> {
   };
   const aclSources = new Map(plan.changed.map(({ key }) => [key, aclSourceOf(key)]));
   const setRecords = typeSteps.filter(({ kind }) => kind === 'set').map(({ path }) => path);
-  const acls = await readAcls(decision.acls, [...new Set(aclSources.values()), ...setRecords]);
+  const acls = await readAcls(prepared.acls, [...new Set(aclSources.values()), ...setRecords]);
   const staged = changes
     .filter(({ key }) => aclSources.has(key))
     .map(({ key, value }) => ({ key, value, existed: tree.nodesNamed(key).length > 0 }));

@@ -246,10 +246,10 @@ class ConfigurationWatcher {
 /** Whether two configurations have the same keys, values, types and unreadable nodes. */
 function isSame(a: Configuration, b: Configuration): boolean {
   if (a.keys.size !== b.keys.size || a.denied.join('\n') !== b.denied.join('\n')) return false;
-  for (const [key, { value, type, deniedTypes }] of a.keys) {
+  for (const [key, { value, type }] of a.keys) {
     const current = b.keys.get(key);
     if (!current || !value.equals(current.value)) return false;
-    if (type !== current.type || deniedTypes !== current.deniedTypes) return false;
+    if (type !== current.type) return false;
   }
-  return isDeepStrictEqual(a.collections, b.collections);
+  return isDeepStrictEqual(a.collections, b.collections) && isDeepStrictEqual(a.deniedTypes, b.deniedTypes);
 }

@@ -1,13 +1,13 @@
 /** Adds the types to the plan of a change. */
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { appOf } from './keys.js';
-import type { AclCache } from './acl-cache.js';
+import { findMisplacedTypes } from './misplaced-types.js';
 import type { RequestedChanges } from './plan.js';
 import type { PreparedPlan } from './prepare.js';
 import type { VersionedState } from './state.js';
 import { StoredTypes } from './stored-types.js';
 import { readTypeRecords } from './type-records.js';
-import { findMisplacedRecords, planTypeSteps, type TypePlan } from './type-steps.js';
+import { planTypeSteps, type TypePlan } from './type-steps.js';
 import { findTypeUpdates, type TypeUpdate } from './type-updates.js';
 
 interface PlannedChange {
@@ -37,11 +37,11 @@ export async function previewTypes(
 export async function planTypes(
   session: ZooKeeperSession,
   request: RequestedChanges,
-  planned: PlannedChange & { readonly acls: AclCache },
+  planned: PlannedChange,
 ): Promise<TypePlan> {
-  const { state, prepared, acls } = planned;
+  const { state, prepared } = planned;
   const stored = await readStoredTypes(session, request, planned);
-  const context = { state, tree: prepared.tree, stored, acls };
-  const updates = findTypeUpdates(request, prepared, stored, await findMisplacedRecords(context));
+  const context = { state, tree: prepared.tree, stored, acls: prepared.acls };
+  const updates = findTypeUpdates(request, prepared, stored, await findMisplacedTypes(context));
   return await planTypeSteps(session, context, updates);
 }

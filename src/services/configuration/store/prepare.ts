@@ -20,6 +20,8 @@ import { aboutCredentials } from '../../../runtime/text/suggestion.js';
 export interface PreparedPlan {
   readonly plan: Plan;
   readonly tree: KeyTree;
+  /** The ACLs that were read with the tree. */
+  readonly acls: AclCache;
 }
 
 /** Plans the change like {@link readPlan}, and creates a missing root if there is something to write. */
@@ -47,10 +49,12 @@ export async function readPlan(
 ): Promise<PreparedPlan> {
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
     const tree = await readAffectedNodes(session, root, [...changes, ...collections]);
-    if (!tree.hasRoot) return { tree, plan: planChange(tree, changes, new Map([[root, OPEN_ACL]]), optionsFor(tree)) };
+    const acls = new AclCache(session);
     // If a folder was deleted meanwhile, the tree is read again.
-    const acls = await unlessMissing(readAcls(new AclCache(session), findAffectedFolders(tree, changes)));
-    if (acls) return { tree, plan: planChange(tree, changes, acls, optionsFor(tree)) };
+    const folderAcls = tree.hasRoot
+      ? await unlessMissing(readAcls(acls, findAffectedFolders(tree, changes)))
+      : new Map([[root, OPEN_ACL]]);
+    if (folderAcls) return { tree, acls, plan: planChange(tree, changes, folderAcls, optionsFor(tree)) };
     await backOff(attempt);
   }
   throw writeConflictError(root, undefined);

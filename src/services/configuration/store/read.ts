@@ -1,11 +1,12 @@
 /** Reads the configuration consistently: a change by zkd is visible completely or not at all. */
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import { findDeniedTypes, type DeniedTypes } from './denied-types.js';
 import { appOf, foldersOf, isBelow, isRelevantToPrefix, listPrefixes, type Prefixes } from './keys.js';
 import { isWritten, readStaged, type StagedChange, type StagedRecord } from './staged.js';
 import { keysChangedBetween, readState, type VersionedState } from './state.js';
 import { StoredTypes } from './stored-types.js';
 import { readTree, withFolders, type KeyTree } from './tree.js';
-import { readTypeRecords, recordPath } from './type-records.js';
+import { readTypeRecords } from './type-records.js';
 import type { Collections, CollectionType, ValueType } from './types.js';
 import { compare } from '../../../runtime/compare.js';
 
@@ -23,8 +24,6 @@ export interface ConfigurationKey {
   readonly isEphemeral?: boolean;
   /** The type that a file has stated, or a string if the value no longer fits it. It is absent if none is stored. */
   readonly type?: ValueType;
-  /** The path of an unreadable record that may have the type. The key's ACL has changed since that was written. */
-  readonly deniedTypes?: string;
 }
 
 export interface Configuration {
@@ -39,6 +38,8 @@ export interface Configuration {
   readonly isCollection?: boolean;
   /** The nodes that the session has no permission to read. The nodes below them are not read either. */
   readonly denied: readonly string[];
+  /** The records that the session has no permission to read, although it can read their keys. */
+  readonly deniedTypes?: readonly DeniedTypes[];
 }
 
 export interface KeyRange {
@@ -150,10 +151,6 @@ const hasDeniedNodes = ({ tree, types }: Snapshot): boolean => tree.denied.lengt
 /** Combines the tree with the values of a change that is committed but not yet written to its znodes. Pure. */
 function configurationOf({ state, tree, staged, types }: Snapshot, prefixes: Prefixes | undefined): Configuration {
   const keys = new Map<string, ConfigurationKey>();
-  const findDeniedTypes = (key: string): string | undefined => {
-    const name = types.findDeniedRecord(key);
-    return name === undefined ? undefined : recordPath(tree.root, name);
-  };
   for (const [key, node] of tree.keys()) {
     const { path, data, stat } = node;
     const type = types.typeOf(key, node, data);
@@ -166,7 +163,6 @@ function configurationOf({ state, tree, staged, types }: Snapshot, prefixes: Pre
       identity: tree.identify(key),
       isEphemeral: tree.isEphemeral(key),
       type,
-      deniedTypes: type === undefined ? findDeniedTypes(key) : undefined,
     });
   }
   for (const change of staged) {
@@ -194,6 +190,11 @@ function configurationOf({ state, tree, staged, types }: Snapshot, prefixes: Pre
     collections: selectCollections(types, tree, prefixes),
     isCollection: typeof prefixes === 'string' && types.collectionTypeOf(prefixes, tree) !== undefined,
     denied: tree.denied,
+    deniedTypes: findDeniedTypes(
+      types.records,
+      tree,
+      selected.map(([, entry]) => entry),
+    ),
   };
 }
 

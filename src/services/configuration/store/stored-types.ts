@@ -1,7 +1,7 @@
 /** Determines which of the stored types apply to the znodes that exist now. Pure. */
-import { appOf, foldersOf } from './keys.js';
+import { foldersOf } from './keys.js';
 import type { KeyTree, TreeNode } from './tree.js';
-import { NEXT_ZXID, recordPrefixOf, type StoredType, type TypeRecord, type TypeRecords } from './type-records.js';
+import { NEXT_ZXID, type StoredType, type TypeRecord, type TypeRecords } from './type-records.js';
 import { isCollectionType, typeWithValue, type CollectionType, type ValueType } from './types.js';
 
 export interface TypeEntry extends StoredType {
@@ -38,14 +38,6 @@ export class StoredTypes {
     if (!entry || !isCollectionType(entry.type)) return undefined;
     const [folder] = tree.nodesNamed(anchorNameOf(name, entry));
     return appliesTo(entry, folder) ? entry.type : undefined;
-  }
-
-  /** Returns the name of an unreadable record that may have the type of a key. */
-  findDeniedRecord(key: string): string | undefined {
-    const { denied } = this.records;
-    if (denied.length === 0) return undefined;
-    const prefixes = [null, key, ...foldersOf(key)].map((scope) => recordPrefixOf(appOf(key), scope));
-    return denied.find((name) => prefixes.some((prefix) => name.startsWith(prefix)));
   }
 }
 

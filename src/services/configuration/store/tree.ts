@@ -12,7 +12,7 @@ export interface TreeNode {
 }
 
 /** The name of the root itself. */
-const ROOT_NAME = '';
+export const ROOT_NAME = '';
 
 /** The nodes that were read from a tree, including folders, by name. */
 export class KeyTree {
@@ -58,6 +58,11 @@ export class KeyTree {
   /** Whether a node of this key belongs to a live session. */
   isEphemeral(key: string): boolean {
     return this.nodesNamed(key).some(({ stat }) => stat.ephemeralOwner !== null);
+  }
+
+  /** Returns the names of all keys and folders, in any order. */
+  names(): string[] {
+    return [...this.#nodes.keys()].filter((name) => name !== ROOT_NAME);
   }
 
   /** Yields every key, in any order. */

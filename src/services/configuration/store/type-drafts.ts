@@ -34,6 +34,15 @@ export class RecordDraft {
     return this.#size >= MAX_RECORD_BYTES;
   }
 
+  get hasAdditions(): boolean {
+    return this.#added.size > 0;
+  }
+
+  /** Whether the edits remove the last type. */
+  get isEmptied(): boolean {
+    return this.#isEdited && this.#groups.length === 0 && !this.hasAdditions;
+  }
+
   /** Removes stored types. `isRemoved` gets the name of each key and collection. */
   remove(isRemoved: (key: string, isCollection: boolean) => boolean): void {
     const groups = this.#groups.map((group) => ({
@@ -64,6 +73,6 @@ export class RecordDraft {
     const data = formatRecord({ scope, groups }, origin);
     if (!record) return { kind: 'create', path, data, acl };
     const { version } = record;
-    return groups.length === 0 && mayDelete ? { kind: 'delete', path, version } : { kind: 'set', path, data, version };
+    return this.isEmptied && mayDelete ? { kind: 'delete', path, version } : { kind: 'set', path, data, version };
   }
 }

@@ -33,18 +33,32 @@ export interface TypeRecord {
   readonly groups: readonly TypeGroup[];
 }
 
+/** What everyone may know about a secret record. The servers do not even tell the age of an unreadable znode. */
+export interface RecordMarker {
+  readonly version: number;
+  /** When a type was last added to the record. */
+  readonly zxid: bigint;
+  /** Whether another record has taken its place, so that its lists and empty objects no longer count. */
+  readonly isReplaced: boolean;
+}
+
 export interface TypeRecords {
   readonly readable: readonly TypeRecord[];
   /** The names of the records that the session has no permission to read. */
   readonly denied: readonly string[];
+  /** The markers, by the names of their records. */
+  readonly markers: ReadonlyMap<string, RecordMarker>;
 }
 
 const FORMAT_VERSION = 1;
+const MARKER_SUFFIX = '.marker';
 /** Stands for the zxid of a record's next write. It is stored as null. */
 export const NEXT_ZXID = 2n ** 64n;
 const VALUE_TYPES: readonly unknown[] = ['string', 'number', 'boolean', 'null'];
 
 export const recordPath = (root: string, name: string): string => joinPath(statePath(root), name);
+
+export const markerPath = (root: string, name: string): string => recordPath(root, `${name}${MARKER_SUFFIX}`);
 
 /** Returns the start of the names of a scope's records. The digest hides the name of a secret folder. */
 export const recordPrefixOf = (app: string, scope: string | null): string =>
@@ -52,7 +66,9 @@ export const recordPrefixOf = (app: string, scope: string | null): string =>
 
 export const newRecordName = (prefix: string): string => `${prefix}${randomBytes(4).toString('hex')}`;
 
-export const appOfRecord = (name: string): string => name.split('.', 1).join('');
+export const prefixOfRecord = (name: string): string => name.slice(0, name.lastIndexOf('.') + 1);
+
+const appOfRecord = (name: string): string => name.split('.', 1).join('');
 
 /**
  * Returns an id that changes when the records are copied to other znodes, as in an import. The zxids in a copy say
@@ -79,41 +95,79 @@ export async function readTypeRecords(
   session: ZooKeeperSession,
   { root, state, apps, staged = [] }: RecordsRequest,
 ): Promise<TypeRecords> {
-  if (!state.hasTypes && staged.length === 0) return { readable: [], denied: [] };
+  if (!state.hasTypes && staged.length === 0) return { readable: [], denied: [], markers: new Map() };
   const [storedNames, origin] = await Promise.all([listChildNames(session, statePath(root)), readOrigin(session)]);
   const stagedData = new Map(staged.map(({ name, data }) => [name, data]));
   const denied: string[] = [];
-  const read = async (name: string): Promise<TypeRecord[]> => {
+  const readZnode = async (name: string): Promise<RecordZnode | undefined> => {
     const path = recordPath(root, name);
     const pending = stagedData.get(name);
-    if (pending === null) return [];
-    if (pending) return [{ name, version: 0, ...parseRecord(path, pending, { origin, zxid: NEXT_ZXID }) }];
+    if (pending === null) return undefined;
+    if (pending) return { name, path, data: pending, version: 0, zxid: NEXT_ZXID };
     try {
       const { data, stat } = await session.get(path);
-      return [{ name, version: stat.version, ...parseRecord(path, data, { origin, zxid: BigInt(stat.mzxid) }) }];
+      return { name, path, data, version: stat.version, zxid: BigInt(stat.mzxid) };
     } catch (error) {
       if (hasReason(error, 'no-auth')) denied.push(name);
       else if (!hasReason(error, 'no-node')) throw error;
-      return [];
+      return undefined;
     }
   };
   const names = [...new Set([...storedNames, ...stagedData.keys()])];
-  const records = await Promise.all(names.filter((name) => apps?.has(appOfRecord(name)) ?? true).map(read));
-  return { readable: records.flat(), denied };
+  const found = await Promise.all(names.filter((name) => apps?.has(appOfRecord(name)) ?? true).map(readZnode));
+  const readable: TypeRecord[] = [];
+  const markers = new Map<string, RecordMarker>();
+  for (const znode of found.filter((candidate) => candidate !== undefined)) {
+    if (isMarker(znode.name)) markers.set(znode.name.slice(0, -MARKER_SUFFIX.length), parseMarker(znode, origin));
+    else readable.push(parseRecord(znode, origin));
+  }
+  return { readable, denied: denied.filter((name) => !isMarker(name)).sort(), markers };
 }
+
+const isMarker = (name: string): boolean => name.endsWith(MARKER_SUFFIX);
+
+interface RecordZnode {
+  readonly name: string;
+  readonly path: string;
+  readonly data: Uint8Array;
+  readonly version: number;
+  readonly zxid: bigint;
+}
+
+/** Throws `refused` if a newer zkd has written the znode. */
+function parseFields({ path, data }: RecordZnode): Readonly<Record<string, unknown>> {
+  const fields = parseStoredObject(data) ?? {};
+  const newer = newerFormatError(`Znode "${path}"`, { version: fields['version'], known: FORMAT_VERSION }, { path });
+  if (newer) throw newer;
+  return fields;
+}
+
+function parseMarker(znode: RecordZnode, currentOrigin: string): RecordMarker {
+  const { origin, zxid, replaced } = parseFields(znode);
+  const isUsable = origin === currentOrigin && isFormattedZxid(zxid);
+  return {
+    version: znode.version,
+    zxid: isUsable ? BigInt(zxid ?? znode.zxid) : NEXT_ZXID,
+    isReplaced: replaced === true,
+  };
+}
+
+export function formatMarker({ zxid, isReplaced }: Omit<RecordMarker, 'version'>, origin: string): Buffer {
+  return Buffer.from(JSON.stringify({ version: FORMAT_VERSION, origin, zxid: formatZxid(zxid), replaced: isReplaced }));
+}
+
+const isFormattedZxid = (zxid: unknown): zxid is string | null =>
+  zxid === null || (typeof zxid === 'string' && /^0x[\da-f]+$/.test(zxid));
+
+const formatZxid = (zxid: bigint): string | null => (zxid === NEXT_ZXID ? null : `0x${zxid.toString(16)}`);
 
 interface FormattedGroup extends Omit<TypeGroup, 'zxid'> {
   readonly zxid: string | null;
 }
 
-function parseRecord(
-  path: string,
-  data: Uint8Array,
-  current: { readonly origin: string; readonly zxid: bigint },
-): Omit<TypeRecord, 'name' | 'version'> {
-  const { version, origin, scope, groups } = parseStoredObject(data) ?? {};
-  const newer = newerFormatError(`Znode "${path}"`, { version, known: FORMAT_VERSION }, { path });
-  if (newer) throw newer;
+function parseRecord(znode: RecordZnode, currentOrigin: string): TypeRecord {
+  const { name, path, data, version } = znode;
+  const { origin, scope, groups } = parseFields(znode);
   if (!Array.isArray(groups) || !groups.every(isFormattedGroup)) {
     throw new ZkdError('failure', `Znode "${path}" has data that zkd did not write`, {
       details: { path },
@@ -121,10 +175,12 @@ function parseRecord(
     });
   }
   const zxidOf = ({ zxid }: FormattedGroup): bigint => {
-    if (origin !== current.origin) return NEXT_ZXID;
-    return zxid === null ? current.zxid : BigInt(zxid);
+    if (origin !== currentOrigin) return NEXT_ZXID;
+    return BigInt(zxid ?? znode.zxid);
   };
   return {
+    name,
+    version,
     size: data.length,
     scope: typeof scope === 'string' ? scope : null,
     groups: groups.map((group) => ({ ...group, zxid: zxidOf(group) })),
@@ -135,13 +191,12 @@ function isFormattedGroup(group: unknown): group is FormattedGroup {
   if (!isObject(group)) return false;
   const { type, zxid, keys } = group;
   const hasType = VALUE_TYPES.includes(type) || isCollectionType(String(type));
-  const hasZxid = zxid === null || (typeof zxid === 'string' && /^0x[\da-f]+$/.test(zxid));
-  return hasType && hasZxid && Array.isArray(keys) && keys.every((key) => typeof key === 'string');
+  return hasType && isFormattedZxid(zxid) && Array.isArray(keys) && keys.every((key) => typeof key === 'string');
 }
 
 export function formatRecord({ scope, groups }: Pick<TypeRecord, 'scope' | 'groups'>, origin: string): Buffer {
   const formatted = groups.map(({ type, anchor, zxid, keys }): FormattedGroup => {
-    return { type, anchor, zxid: zxid === NEXT_ZXID ? null : `0x${zxid.toString(16)}`, keys };
+    return { type, anchor, zxid: formatZxid(zxid), keys };
   });
   return Buffer.from(JSON.stringify({ version: FORMAT_VERSION, origin, scope, groups: formatted }));
 }

@@ -14,7 +14,7 @@ export interface Scope {
   readonly acl: readonly AclEntry[];
 }
 
-export const pathOfName = (tree: KeyTree, name: string): string | undefined =>
+const pathOfName = (tree: KeyTree, name: string): string | undefined =>
   (tree.find(name) ?? tree.nodesNamed(name)[0])?.path;
 
 /** Returns a function that finds the scope of each of these keys. A key without a znode gets that of its folder. */

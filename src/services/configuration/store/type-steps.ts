@@ -10,8 +10,16 @@ import { ROOTS_PATH, statePath, type VersionedState } from './state.js';
 import type { StoredTypes } from './stored-types.js';
 import type { KeyTree } from './tree.js';
 import { RecordDraft } from './type-drafts.js';
-import { newRecordName, readOrigin, recordPath, recordPrefixOf, type TypeRecord } from './type-records.js';
-import { pathOfName, readScopes, recordAclOf, suitsScope, type Scope } from './type-scopes.js';
+import { planMarkerSteps } from './type-markers.js';
+import {
+  newRecordName,
+  prefixOfRecord,
+  readOrigin,
+  recordPath,
+  recordPrefixOf,
+  type TypeRecord,
+} from './type-records.js';
+import { readScopes, recordAclOf, suitsScope, type Scope } from './type-scopes.js';
 import type { TypeUpdate } from './type-updates.js';
 import { isCollectionType } from './types.js';
 
@@ -28,17 +36,6 @@ export interface TypePlan {
   readonly written: readonly TypeUpdate[];
   /** The updates for which the session has no permission. Their keys keep what they have. */
   readonly skipped: readonly TypeUpdate[];
-}
-
-/** Returns the names of the records whose scope has got another ACL since they were created. */
-export async function findMisplacedRecords({ tree, stored, acls }: TypeContext): Promise<Set<string>> {
-  const misplaced = new Set<string>();
-  for (const { name, scope } of stored.records.readable) {
-    if (scope === null || pathOfName(tree, scope) === undefined) continue;
-    const { acl } = (await readScopes(acls, tree, [scope]))(scope);
-    if (!suitsScope(await acls.readOne(recordPath(tree.root, name)), acl)) misplaced.add(name);
-  }
-  return misplaced;
 }
 
 /**
@@ -68,12 +65,11 @@ class TypePlanner {
     this.#session = session;
     this.#context = context;
     this.#root = context.tree.root;
-    const prefixOf = ({ name }: TypeRecord): string => name.slice(0, name.lastIndexOf('.') + 1);
-    this.#recordsByPrefix = Map.groupBy(context.stored.records.readable, prefixOf);
+    this.#recordsByPrefix = Map.groupBy(context.stored.records.readable, ({ name }) => prefixOfRecord(name));
   }
 
   async plan(updates: readonly TypeUpdate[]): Promise<TypePlan> {
-    const { tree, acls } = this.#context;
+    const { tree, acls, stored } = this.#context;
     const needsScope = ({ after, hasStep }: TypeUpdate): boolean => after !== null || !hasStep;
     const scoped = updates.filter(needsScope);
     const scopeOf = await readScopes(
@@ -96,6 +92,9 @@ class TypePlanner {
     if (this.#context.state.version === null && this.#drafts.size > 0) await ensureNode(this.#session, ROOTS_PATH);
     const [origin, mayDelete] = await Promise.all([readOrigin(this.#session), this.#isStateOpen()]);
     const steps = [...this.#drafts.values()].flatMap((draft) => draft.toStep(origin, mayDelete) ?? []);
+    const edits = { drafts: this.#drafts, written: this.#written };
+    for (const step of planMarkerSteps({ ...edits, tree, records: stored.records, origin, mayDelete }))
+      if (step.kind !== 'set' || (await this.#mayWrite(step.path))) steps.push(step);
     return { steps, written: this.#written, skipped: this.#skipped };
   }
 

@@ -19,7 +19,7 @@ export interface TypeUpdate {
   readonly changed?: ChangedKey;
 }
 
-/** Returns the updates for a plan. The types in `misplaced` records are stored again, even if they do not change. */
+/** Returns the updates for a plan. The types of `misplaced` keys are stored again, even if they do not change. */
 export function findTypeUpdates(
   { changes, collections = [] }: RequestedChanges,
   prepared: PreparedPlan,
@@ -36,7 +36,7 @@ export function findTypeUpdates(
     const before = node && stored.typeOf(key, node, node.data);
     const after = typeAfter(change, before);
     const action = actions.get(key);
-    const isSame = (before ?? null) === after && !misplaced.has(entry?.record.name ?? '');
+    const isSame = (before ?? null) === after && !misplaced.has(key);
     if (isSame && action === undefined) continue;
     const changed = describeTypeChange(change, before, action);
     updates.push({ key, isCollection: false, before, after, hasStep: action !== undefined, changed });
@@ -80,7 +80,7 @@ function findCollectionUpdates(
   // zkd deletes a folder with its last key, and the collections in it must stay.
   for (const [key, entry] of stored.collections) {
     const isAffected = deleted.size > 0 && deleted.has(anchorNameOf(key, entry));
-    const type = isAffected || misplaced.has(entry.record.name) ? stored.collectionTypeOf(key, tree) : undefined;
+    const type = isAffected || misplaced.has(key) ? stored.collectionTypeOf(key, tree) : undefined;
     if (!type) continue;
     const anchor = isAffected ? anchorOf(key) : entry.anchor;
     updates.set(key, { key, isCollection: true, before: type, after: type, anchor, hasStep: isAffected });

@@ -57,7 +57,7 @@ describe('the type of a secret', () => {
   it('moves out of the open record with the first value after a key has become secret', async () => {
     await setAcl(ALICE_ONLY, '/config/shop/open');
     await world.run('set', ['shop/open.size', '-'], { ...ALICE, input: '2' });
-    expect(await readOpenRecords()).toBe('');
+    expect(await readOpenRecords()).not.toContain('size');
     expect(await world.documentOf(['shop/open'], ALICE)).toEqual({ size: 2 });
   });
 
@@ -73,6 +73,98 @@ describe('the type of a secret', () => {
     await setAcl(grant(BOB, 'cdrwa'), ...SECRET_PATHS);
     await world.apply(FILE, [], BOB);
     expect(await world.documentOf(['shop'], BOB)).toEqual(FILE);
+  });
+});
+
+describe('a user who was given access to secrets after they were applied', () => {
+  const FILE = { secret: { pin: 1234, code: '777', keys: ['a'], none: [] } };
+  const BOTH = [...ALICE_ONLY, ...grant(BOB, 'cdrwa')];
+  async function applyAndGrant(file: object, acl: readonly AclEntry[]): Promise<void> {
+    world.znodes.put('/config/shop/secret', { acl: ALICE_ONLY });
+    await world.apply(file, [], ALICE);
+    await setAcl(acl, ...world.znodes.tree.paths.filter((path) => path.startsWith('/config/shop/secret')));
+  }
+  const set = (key: string, input: string, user = BOB) => world.run('set', [key, '-'], { ...user, input });
+  const expectDenial = async (): Promise<void> =>
+    expect(await failureOf(world.documentOf(['shop'], BOB))).toMatchObject({ code: 'denied' });
+
+  it('gets no file that lacks an empty list', async () => {
+    const file = { secret: { host: 'h', allow: [] } };
+    await applyAndGrant(file, BOTH);
+    await expectDenial();
+    await world.apply(file, [], ALICE);
+    expect(await world.documentOf(['shop'], BOB)).toEqual(file);
+    expect(world.records()).toHaveLength(2);
+  });
+
+  it.each([
+    ['export', ['--show-secrets']],
+    ['get', ['shop']],
+  ])('is told by %s that the types are missing', async (id, argv) => {
+    await applyAndGrant(FILE, BOTH);
+    const { exitCode, stderr } = await world.run(id, argv, BOB);
+    expect(exitCode).toBe(9);
+    expect(stderr).toContain('types of "shop/secret"');
+  });
+
+  it('sees only the differences that are certain', async () => {
+    await applyAndGrant(FILE, BOTH);
+    const diff = (file: object) => world.run('diff', ['-', '--app', 'shop'], { ...BOB, input: JSON.stringify(file) });
+    expect(await diff(FILE)).toMatchObject({ exitCode: 9, stdout: '' });
+    expect((await diff({ secret: { ...FILE.secret, pin: 1 } })).stdout).toBe('~ shop/secret.pin  secret\n');
+  });
+
+  it('gets no string for a number that was changed, or that a later file leaves out', async () => {
+    world.znodes.put('/config/shop/secret', { acl: ALICE_ONLY });
+    await world.apply({ secret: { pin: 1 } }, [], ALICE);
+    await set('shop/secret.pin', '2', ALICE);
+    await setAcl(BOTH, '/config/shop/secret', '/config/shop/secret/pin');
+    await world.apply({ secret: { host: 'h' } }, [], BOB);
+    await expectDenial();
+  });
+
+  it('can add keys without types after applying the file again, also after removing all keys', async () => {
+    await applyAndGrant(FILE, grant(BOB, 'cdrwa'));
+    await world.apply(FILE, [], BOB);
+    await set('shop/secret.new', '6');
+    expect(await world.documentOf(['shop'], BOB)).toEqual({ secret: { ...FILE.secret, new: '6' } });
+    await world.run('rm', ['shop', '--recursive', '--yes'], BOB);
+    await set('shop/secret.pin', '5');
+    expect(await world.documentOf(['shop'], BOB)).toEqual({ secret: { pin: '5' } });
+  });
+
+  it('is not hindered by the types of a folder that was created again', async () => {
+    await applyAndGrant({ secret: { pin: 1 } }, BOTH);
+    await using session = await world.open(BOB.user);
+    for (const path of ['/config/shop/secret/pin', '/config/shop/secret']) await session.delete(path);
+    await session.create('/config/shop/secret', new Uint8Array(), { acl: BOTH });
+    await set('shop/secret.pin', '5');
+    expect(await world.documentOf(['shop'], BOB)).toEqual({ secret: { pin: '5' } });
+  });
+});
+
+describe('the types of keys that have become secret', () => {
+  const FILE = { name: 'x', db: { auth: true, password: null, none: [] } };
+
+  it.each([
+    ['a folder', 'world:anyone:cdrwa', '/config/shop/db', 'db.'],
+    ['a key', 'world:anyone:cdrwa', '/config/shop/db/password', 'password'],
+    ['a folder of a read-only application', 'world:anyone:r', '/config/shop/db', 'db.'],
+  ])('move when the file is applied again after restricting %s', async (_title, acl, path, name) => {
+    world.znodes.put('/config/shop', { acl: acl.endsWith(':r') ? [...ALICE_ONLY, ...parseAcl(acl)] : parseAcl(acl) });
+    await world.apply(FILE, [], ALICE);
+    await setAcl(ALICE_ONLY, path);
+    await world.apply(FILE, [], ALICE);
+    expect(await readOpenRecords()).not.toContain(name);
+    expect(await world.documentOf(['shop'], ALICE)).toEqual(FILE);
+    expect((await world.apply(FILE, [], ALICE)).stderr).not.toContain('Stored');
+  });
+
+  it('move when a key is set to the value that it has', async () => {
+    await world.apply(FILE);
+    await setAcl(ALICE_ONLY, '/config/shop/db');
+    await world.run('set', ['shop/db.auth', '-'], { ...ALICE, input: 'true' });
+    expect(await readOpenRecords()).not.toContain('auth');
   });
 });
 

@@ -223,3 +223,11 @@ describe('a key with a type', () => {
     expect(world.records()).toEqual([]);
   });
 });
+
+describe('a list whose elements were stored without types', () => {
+  it('is not shown as an empty list in a diff', async () => {
+    await world.run('set', ['shop', 'hosts[0]=a', 'hosts[1]=b']);
+    const { stdout } = await world.run('diff', ['-'], { input: 'shop: {hosts: [a, b], none: []}' });
+    expect(stdout).toBe('~ shop/hosts  (untyped -> list)\n+ shop/none  []\n');
+  });
+});
