@@ -88,8 +88,10 @@ const SERVER_LINE =
 /** Parses the servers out of a configuration, by slot. */
 export function parseServers(configuration: string): ReadonlyMap<string, Server> {
   const comments = configuration.matchAll(/^# container (s\d+) (\w+)( followed)?$/gm);
+  // Version 1 does not say which servers are fixed. They follow their containers until the registry is read.
+  const marksFollowed = parseVersion(configuration) !== undefined;
   const containers = new Map(
-    comments.map(([, slot, container, followed]) => [slot, { container, isFixed: !followed }]),
+    comments.map(([, slot, container, followed]) => [slot, { container, isFixed: marksFollowed && !followed }]),
   );
   const servers = new Map<string, Server>();
   for (const [, slot = '', bracketed, host = '', port, weight, noted] of configuration.matchAll(SERVER_LINE)) {

@@ -40,18 +40,12 @@ export function chooseServers(facts: ServerFacts): ChosenServers {
   if (only) {
     const untouched = present.filter((server) => !isServerOf(only, server, hosts));
     const selected = registered.filter((server) => isServerOf(only, server, hosts));
-    return { servers: [...followNamed(untouched, identified), ...selected], leftOut, held: noHold };
+    return { servers: [...untouched, ...selected], leftOut, held: noHold };
   }
   const { alive, endedKeys } = separateEnded(present, facts);
   const ended = new Set([...endedKeys, ...listDrainedKeys(instances, hosts)]);
   const held = decideHold({ ...facts, registered: identified, present: alive, ended });
   return { servers: [...registered, ...held.kept], leftOut, held };
-}
-
-/** Lets the servers whose records name their containers follow them. zkd 0.12.0 did not store which ones those are. */
-function followNamed(servers: readonly Server[], identified: readonly Server[]): Server[] {
-  const namedKeys = new Set(identified.filter(({ isFixed }) => !isFixed).map(containerKey));
-  return servers.map((server) => (namedKeys.has(containerKey(server)) ? { ...server, isFixed: false } : server));
 }
 
 /**

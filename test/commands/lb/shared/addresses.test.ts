@@ -194,11 +194,23 @@ describe('a balancer with a name server', () => {
     expect((await world.run('sync', [])).stdout).toContain('nothing to do');
   });
 
+  /** Turns the configuration into version 1, which zkd 0.12.0 wrote. */
+  function downgradeConfiguration(): void {
+    const path = '/zkd/haproxy.cfg';
+    const current = world.container().files.get(path)?.content?.toString() ?? '';
+    const content = current.replaceAll(' followed', '').replace(/^# version .*\n/m, '');
+    world.container().files.put({ path, content, mode: 0o600, uid: 99, gid: 99 });
+  }
+
+  it('does not count the container of another service as up in a configuration of version 1', async () => {
+    downgradeConfiguration();
+    swapAddresses('web-1', 'other-1');
+    expect(await list()).toMatchObject({ up: 1, total: 2 });
+  });
+
   it('gives the other servers their names if its first update concerns only one container', async () => {
     world.haproxy.hasNameServer = true;
-    const path = '/zkd/haproxy.cfg';
-    const content = (world.container().files.get(path)?.content?.toString() ?? '').replaceAll(' followed', '');
-    world.container().files.put({ path, content, mode: 0o600, uid: 99, gid: 99 });
+    downgradeConfiguration();
     const session = await openFakeSession(world.znodes);
     const only = { id: world.engine.container('web-2').id, endpoints: [] };
     await planSyncAll(session, world.engine, await findBalancers(world.engine), only).apply();
