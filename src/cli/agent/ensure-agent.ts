@@ -84,9 +84,13 @@ async function checkAgent(check: Check, host: AgentHost): Promise<AgentPresence>
   }
   const store = new AgentStore(host.context.env, await host.context.loadAgentProcesses());
   const findServers = async (): Promise<readonly ServerAddress[]> => (await host.targets.connect(check.target)).servers;
+  const startsSuccessor = async (): Promise<boolean> => {
+    const { network } = await readInternalAccess(engine, cluster);
+    return (check.network ?? network) === network && canStart(host, store);
+  };
   const { agent, isReconnecting, stranded, outdated } = await findLiveAgent(
     { ...check, cluster },
-    { ...host, engine, store, findServers },
+    { ...host, engine, store, findServers, startsSuccessor },
   );
   const stop = cmd`zkd containers agent --stop ${rootFlags(root)} --cluster ${cluster}`;
   const suggestRestart = (pid: number, cause: string): void =>

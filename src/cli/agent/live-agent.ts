@@ -26,6 +26,8 @@ interface QueryContext {
   readonly isDeclined: boolean;
   /** Returns the addresses that the ensemble has now. */
   readonly findServers: () => Promise<readonly ServerAddress[]>;
+  /** Returns whether the command starts an agent if it finds none. */
+  readonly startsSuccessor: () => Promise<boolean>;
 }
 
 interface LiveAgent {
@@ -62,7 +64,8 @@ export async function findLiveAgent(query: AgentQuery, context: QueryContext): P
   let agent = await findAgent(session, id, root);
   // An earlier release cannot read the labels of new replicas, and writes a balancer's old configuration back.
   const outdated = current.find(({ pid }) => agent.state === 'running' && pid === agent.earlierVersionPid);
-  if (outdated && isReplaceable(outdated)) await stopWithoutRelease(outdated, store.processes);
+  if (outdated && isReplaceable(outdated) && (await context.startsSuccessor()))
+    await stopWithoutRelease(outdated, store.processes);
   if (mayReplace && agent.state === 'running' && agent.isInBackground) {
     // The lease of a killed agent lasts until its session expires, even across a restart of the servers.
     await removeBackgroundHolders(session, agentLeasePath(id, root), (holder) => !store.mayBeRunning(holder)).catch(

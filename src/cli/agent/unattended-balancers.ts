@@ -1,9 +1,9 @@
-/** Finds the balancers whose managed ensemble has no agent, for `lb ls`. */
+/** Finds the balancers whose managed ensemble has no agent, or an outdated one, for `lb ls`. */
 import { isInterruption } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import type { Advice } from '../../runtime/text/suggestion.js';
+import { advice, type Advice } from '../../runtime/text/suggestion.js';
 import type { Balancer } from '../../services/balancer/index.js';
-import { findAgent, startAgentCommand, withAgentAdvice } from '../../services/registry/index.js';
+import { describeOutdatedAgent, findAgent, startAgentCommand, withAgentAdvice } from '../../services/registry/index.js';
 import type { Targets } from '../target/targets.js';
 import { withBriefSession } from './brief-session.js';
 import { ensembleTarget } from './ensemble-target.js';
@@ -50,9 +50,11 @@ async function checkRegistry(
   const engine = await context.targets.context.engine();
   const { id } = await engine.identify();
   const agent = await withBriefSession(ensembleTarget(cluster), context, (session) => findAgent(session, id, root));
-  if (agent.state !== 'absent') return undefined;
+  const outdated = describeOutdatedAgent(agent);
+  if (agent.state !== 'absent' && outdated === undefined) return undefined;
   const containers = await engine.listContainers({});
   const targetFlags = ['--cluster', cluster];
   const command = startAgentCommand(agent, { root, chroot: null, cluster, containers, targetFlags });
+  if (outdated !== undefined) return advice`${outdated}. To replace it: ${command}`;
   return withAgentAdvice(`No agent is running to update the servers of ${names.join(', ')}`, command);
 }

@@ -24,6 +24,7 @@ export {
 } from './agent/running-agent.js';
 export {
   describeAgentWait,
+  describeOutdatedAgent,
   replaceFilterCommand,
   startAgentCommand,
   withAgentAdvice,

@@ -1,6 +1,6 @@
 /** Finds why the agent of a registry does not register its replicas. Pure. */
 import { Advice, advice, cmd } from '../../runtime/text/suggestion.js';
-import { describeFilter, replaceFilterCommand } from '../registry/index.js';
+import { describeFilter, describeOutdatedAgent, replaceFilterCommand } from '../registry/index.js';
 import {
   describeMissingAgent,
   formatNames,
@@ -13,6 +13,8 @@ import { hasUserRules } from './read-registry.js';
 
 export function findAgentFault(findings: Findings): Fault | undefined {
   const { agent, agentView } = findings;
+  const outdated = describeOutdatedAgent(agentView.agent);
+  if (outdated !== undefined && agent.needed) return { message: outdated, fix: suggestAgent(findings) };
   const excluded = listExcluded(findings);
   const exclusion = `filter (${describeFilter(agentView.agent.filter)}) excludes ${formatNames(excluded)}`;
   if (agent.state === 'running' && excluded.length > 0)

@@ -2,6 +2,7 @@
 import { describeState, hasLostNetwork } from '../../engine/index.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { removalCommand } from '../balancer/index.js';
+import { describeOutdatedAgent } from '../registry/index.js';
 import type { BalancerFacts } from './balancers.js';
 import { formatNames, registryFlags, type Fault, type Findings, type ServiceFacts } from './findings.js';
 import type { DescribedReplica } from './replicas.js';
@@ -25,7 +26,9 @@ export function checkBalancer(facts: BalancerFacts, service: ServiceFacts, findi
   const sync = cmd`zkd lb sync ${name} ${flags}`;
   if (error !== null) return fault(error, sync);
   if (lacking.length > 0) return fault(`it does not have the servers ${formatNames(lacking)}`, sync);
-  if (summary.lookupProblem !== null) return fault(summary.lookupProblem, sync);
+  // An outdated agent would undo the repair, and has a line of its own.
+  const isRepairable = describeOutdatedAgent(findings.agentView.agent) === undefined;
+  if (summary.lookupProblem !== null && isRepairable) return fault(summary.lookupProblem, sync);
   const [network] = networksToJoin;
   if (network !== undefined)
     return fault(`its servers are on network "${network}"`, cmd`zkd lb up ${up} --network ${network}`);

@@ -1,4 +1,5 @@
 /** `cluster status --services`: the advice for an agent of the user that has ended, hangs or excludes a replica. */
+import { hostname } from 'node:os';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { agentLeasePath } from '../../../src/services/registry/index.js';
 import type { ServicesStatus } from '../../../src/services/status/index.js';
@@ -37,8 +38,36 @@ it('has no command for an agent whose flags zkd does not know', async () => {
   expect(await readProblems()).toMatchObject([{ kind: 'agent', fix }]);
 });
 
+it('reports an automatic agent of release 0.12.0, as lb ls does', async () => {
+  await run('lb:up web --image haproxy:2.6');
+  const lease = { host: hostname(), pid: 101, startedAt: '1', isAutomatic: true, version: 2 };
+  world.znodes.put(`${leasePath}/turn-0000000000`, { data: JSON.stringify(lease) });
+  expect(await readProblems()).toContainEqual(expect.objectContaining({ kind: 'agent', fix: 'zkd cluster start zk' }));
+  expect((await run('lb:ls')).stderr).toMatch(/earlier release.*: zkd cluster start zk$/m);
+});
+
 describe('a filter that excludes replicas', () => {
   const filter = ['label=team=shop'];
+
+  async function startOnOtherNetwork(): Promise<void> {
+    const { engine } = world;
+    await engine.createNetwork({ name: 'app' });
+    const labels = { 'zkd.service': 'api', 'zkd.port': '80', team: 'shop' };
+    await engine.startContainer(await engine.createContainer({ name: 'api', image: 'web:1', network: 'app', labels }));
+  }
+
+  it('gets a command that keeps its networks', async () => {
+    await startOnOtherNetwork();
+    store({ filter: ['network=app'] });
+    const fix = expect.stringContaining('--filter network=app --filter network=zkd-zk') as string;
+    expect(await readProblems()).toMatchObject([{ fix }]);
+  });
+
+  it('gets no command that would drop a container that it selects', async () => {
+    await startOnOtherNetwork();
+    store({ filter });
+    expect(await readProblems()).toMatchObject([{ fix: 'Start your agent again with a filter that includes them' }]);
+  });
 
   it('gets one line, with a command that replaces it', async () => {
     store({ filter });

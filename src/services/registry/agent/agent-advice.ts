@@ -6,7 +6,14 @@ import { readEnsembleBalancer } from '../ownership/balancer-names.js';
 import { DEFAULT_ROOT, rootFlags } from '../ownership/default-root.js';
 import { readOwner } from '../ownership/owner.js';
 import { RUN_LABEL } from '../ownership/run-label.js';
-import { filterFlags, isFilterTerm, networkFilter, type ContainerFilter } from '../records/container-filter.js';
+import {
+  filterFlags,
+  findFilterMismatch,
+  isFilterTerm,
+  networkFilter,
+  toFilter,
+  type ContainerFilter,
+} from '../records/container-filter.js';
 import { SERVICE_LABEL } from '../records/labels.js';
 import type { AgentPresence } from './running-agent.js';
 import { findObstacleToRepeat, type StoredRules } from './stored-rules.js';
@@ -49,16 +56,27 @@ export function startAgentCommand(agent: AgentPresence, missing: MissingAgent): 
 
 /**
  * Returns the command for an agent that differs from the last one only in a filter that includes the replicas. There is
- * none while the user's agent is running, or if zkd does not know its flags.
+ * none while the user's agent is running, if zkd does not know its flags, or if a container would lose its record.
  */
 export function replaceFilterCommand(agent: AgentPresence, missing: MissingAgent): Advice | undefined {
   const isKnown = agent.state === 'running' ? agent.givesWay : listCustomFlags(agent.stored).length === 0;
-  return isKnown ? ownAgentCommand(agent, suggestFilter(missing), missing) : undefined;
+  if (!isKnown) return undefined;
+  const networks = agent.filter.filter((term) => term.startsWith('network='));
+  const filter = toFilter([...networks, ...suggestFilter(missing)]);
+  const isDropped = (container: ContainerSummary): boolean =>
+    findFilterMismatch(container, agent.filter) === undefined && findFilterMismatch(container, filter) !== undefined;
+  return missing.containers.filter(isUp).some(isDropped) ? undefined : ownAgentCommand(agent, filter, missing);
 }
 
 /** Appends the result of {@link startAgentCommand} to a sentence about a missing agent. */
 export const withAgentAdvice = (finding: string, start: Advice): Advice =>
   start.commands.length === 0 ? advice`${finding}. ${start}` : advice`${finding}. To start one: ${start}`;
+
+/** Returns a finding if the agent is an automatic one that undoes the work of this release on balancers. */
+export function describeOutdatedAgent(agent: AgentPresence): string | undefined {
+  const isOutdated = agent.state === 'running' && agent.givesWay && agent.earlierVersionPid !== undefined;
+  return isOutdated ? 'The automatic agent was started by an earlier release of zkd' : undefined;
+}
 
 export const describeAgentWait = (start: Advice): Advice =>
   withAgentAdvice('No agent is running to register containers, so zkd waits for one', start);

@@ -154,10 +154,12 @@ describe('an automatic agent', () => {
     expect([...agents.running]).toEqual([102]);
   });
 
-  it('is replaced if release 0.12.0 has started it, except in a dry run', async () => {
+  it('is replaced if release 0.12.0 has started it, but only by a command that starts its successor', async () => {
     await run(RUN);
     await putLease({ startedAt: '1', isAutomatic: true, version: 2 });
     await run('lb:up web --image haproxy:2.6 --dry-run');
+    await world.engine.createNetwork({ name: 'other' });
+    await run('lb:up other --image haproxy:2.6 --network other');
     expect([...agents.running]).toEqual([101]);
     await run('lb:up web --image haproxy:2.6');
     expect([...agents.running]).toEqual([102]);
