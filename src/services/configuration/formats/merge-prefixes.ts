@@ -58,7 +58,8 @@ export function mergePrefixes(
     const isKept = (named: Named): boolean => !overridden.has(settingOf(named));
     // A list whose elements are replaced stays a list, even if no file has stated that for the later prefix.
     const refilled = findEnclosingNames([...keys, ...collections].map(({ name }) => name));
-    const keptCollections = merged.collections.filter((named) => isKept(named) || refilled.has(named.name));
+    const isRefilled = ({ name, type }: NamedCollection): boolean => type === 'list' && refilled.has(name);
+    const keptCollections = merged.collections.filter((named) => isKept(named) || isRefilled(named));
     merged = {
       keys: [...merged.keys.filter(isKept), ...keys].sort((a, b) => compare(a.name, b.name)),
       // The last entry of a name counts, so a list that is kept comes after an empty object.

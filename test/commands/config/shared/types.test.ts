@@ -74,6 +74,16 @@ describe('the types of a file', () => {
     expect(await world.documentOf(['shop/d'])).toEqual({ x: 1 });
   });
 
+  it('are merged with a profile whose list replaces an empty object', async () => {
+    await world.apply('a: {}\nb: [{c: {}}]\n---\nspring.profiles: prod\na: [x]\nb: [{c: [y]}]\n');
+    expect(await world.documentOf(['shop', 'shop,prod'])).toEqual({ a: ['x'], b: [{ c: ['y'] }] });
+  });
+
+  it('are merged with a profile whose object replaces a list inside an element', async () => {
+    await world.apply('a: [{b: [x]}]\n---\nspring.profiles: prod\na: [{b: {c: y}}]\n');
+    expect(await world.documentOf(['shop', 'shop,prod'])).toEqual({ a: [{ b: { c: 'y' } }] });
+  });
+
   it('follow an element that changes its form', async () => {
     for (const list of [['a'], [{ host: 'a' }], [['a']], [[]], [{}], [null], [{ host: [] }], [1]]) {
       await world.apply({ list });
