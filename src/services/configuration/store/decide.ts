@@ -18,6 +18,8 @@ import { ensureNode, readAcls, type PreparedPlan } from './prepare.js';
 import { packChanges, removeStaged, stageRecord, type StagedPart } from './staged.js';
 import { CHANGERS_PATH, STAGED_PATH, statePath } from './state.js';
 import { tooLargeError, withChecks } from './transaction-size.js';
+import { READ_ONLY_ACL } from './type-markers.js';
+import { isMarker } from './type-records.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
 export interface Decision extends Omit<Commit, 'steps'> {
@@ -88,16 +90,21 @@ async function buildStagedParts(decision: Decision): Promise<StagedPart[]> {
     return node?.path ?? root;
   };
   const aclSources = new Map(plan.changed.map(({ key }) => [key, aclSourceOf(key)]));
-  const setRecords = typeSteps.filter(({ kind }) => kind === 'set').map(({ path }) => path);
+  const setRecords = typeSteps.filter(({ kind, path }) => kind === 'set' && !isMarker(path)).map(({ path }) => path);
   const acls = await readAcls(prepared.acls, [...new Set(aclSources.values()), ...setRecords]);
   const staged = changes
     .filter(({ key }) => aclSources.has(key))
     .map(({ key, value }) => ({ key, value, existed: tree.nodesNamed(key).length > 0 }));
   const recordAcls = new Map<string, readonly AclEntry[]>();
+  const aclOfStep = (step: TransactionStep): readonly AclEntry[] => {
+    if (step.kind === 'delete') return OPEN_ACL;
+    if (step.kind === 'create') return step.acl;
+    // A marker is no secret, and the session may be unable to copy its ACL.
+    return isMarker(step.path) ? READ_ONLY_ACL : (acls.get(step.path) ?? []);
+  };
   const records = typeSteps.map((step) => {
     const record = stageRecord(step);
-    if (step.kind !== 'delete') recordAcls.set(record.key, 'acl' in step ? step.acl : (acls.get(step.path) ?? []));
-    else recordAcls.set(record.key, OPEN_ACL);
+    recordAcls.set(record.key, aclOfStep(step));
     return record;
   });
   const aclOf = (key: string): readonly AclEntry[] =>

@@ -38,9 +38,9 @@ export function findDeniedScopes({ denied }: TypeRecords, tree: KeyTree): Map<st
 export function findDeniedTypes(records: TypeRecords, tree: KeyTree, keys: readonly ReadableKey[]): DeniedTypes[] {
   const found: DeniedTypes[] = [];
   for (const [name, scope] of findDeniedScopes(records, tree)) {
-    const { zxid = NEXT_ZXID, isReplaced = false } = records.markers.get(name) ?? {};
+    const { zxid = NEXT_ZXID, isReplaced = false, hasCollections = true } = records.markers.get(name) ?? {};
     const isOlder = (key: string): boolean => tree.nodesNamed(key).some(({ stat }) => BigInt(stat.czxid) <= zxid);
-    const mayHaveCollections = !isReplaced && isOlder(scope);
+    const mayHaveCollections = hasCollections && !isReplaced && isOlder(scope);
     const mayHaveType = (entry: ReadableKey): boolean =>
       isBelow(scope, entry.key) && isMissingType(entry) && isOlder(entry.key);
     if (mayHaveCollections || keys.some(mayHaveType)) found.push({ scope, path: recordPath(tree.root, name) });

@@ -1,9 +1,9 @@
-/** Finds the types whose keys have got another ACL than their records. */
+/** Finds the types whose keys have got another ACL or another scope than their records. */
 import type { AclEntry } from '../../../zookeeper/index.js';
 import { appOf, parentOf } from './keys.js';
 import type { TypeEntry } from './stored-types.js';
 import { ROOT_NAME } from './tree.js';
-import { recordPath, type TypeRecord } from './type-records.js';
+import { prefixOfRecord, recordPath, recordPrefixOf, type TypeRecord } from './type-records.js';
 import { readScopes, suitsScope } from './type-scopes.js';
 import type { TypeContext } from './type-steps.js';
 
@@ -49,5 +49,9 @@ async function selectUnsuited({ tree, acls }: TypeContext, candidates: readonly 
   const paths = new Map(Array.from(records, (record) => [record, recordPath(tree.root, record.name)]));
   const recordAcls = await acls.read(paths.values());
   const aclOf = (record: TypeRecord): readonly AclEntry[] => recordAcls.get(paths.get(record) ?? '') ?? [];
-  return candidates.filter(({ record, name }) => !suitsScope(aclOf(record), scopeOf(name).acl));
+  return candidates.filter(({ record, name }) => {
+    const scope = scopeOf(name);
+    const isInScope = prefixOfRecord(record.name) === recordPrefixOf(appOf(name), scope.name);
+    return !isInScope || !suitsScope(aclOf(record), scope.acl);
+  });
 }

@@ -38,6 +38,10 @@ export class RecordDraft {
     return this.#added.size > 0;
   }
 
+  get hasCollections(): boolean {
+    return [...this.#groups, ...this.#added.values()].some(({ type }) => isCollectionType(type));
+  }
+
   /** Whether the edits remove the last type. */
   get isEmptied(): boolean {
     return this.#isEdited && this.#groups.length === 0 && !this.hasAdditions;

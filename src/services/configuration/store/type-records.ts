@@ -40,6 +40,8 @@ export interface RecordMarker {
   readonly zxid: bigint;
   /** Whether another record has taken its place, so that its lists and empty objects no longer count. */
   readonly isReplaced: boolean;
+  /** Whether the record has any list or empty object. */
+  readonly hasCollections: boolean;
 }
 
 export interface TypeRecords {
@@ -48,6 +50,8 @@ export interface TypeRecords {
   readonly denied: readonly string[];
   /** The markers, by the names of their records. */
   readonly markers: ReadonlyMap<string, RecordMarker>;
+  /** The paths of the markers whose records were removed. They are not read. */
+  readonly orphanedMarkers: readonly string[];
 }
 
 const FORMAT_VERSION = 1;
@@ -95,7 +99,8 @@ export async function readTypeRecords(
   session: ZooKeeperSession,
   { root, state, apps, staged = [] }: RecordsRequest,
 ): Promise<TypeRecords> {
-  if (!state.hasTypes && staged.length === 0) return { readable: [], denied: [], markers: new Map() };
+  if (!state.hasTypes && staged.length === 0)
+    return { readable: [], denied: [], markers: new Map(), orphanedMarkers: [] };
   const [storedNames, origin] = await Promise.all([listChildNames(session, statePath(root)), readOrigin(session)]);
   const stagedData = new Map(staged.map(({ name, data }) => [name, data]));
   const denied: string[] = [];
@@ -113,18 +118,23 @@ export async function readTypeRecords(
       return undefined;
     }
   };
-  const names = [...new Set([...storedNames, ...stagedData.keys()])];
-  const found = await Promise.all(names.filter((name) => apps?.has(appOfRecord(name)) ?? true).map(readZnode));
+  const allNames = new Set([...storedNames, ...stagedData.keys()]);
+  const names = [...allNames].filter((name) => apps?.has(appOfRecord(name)) ?? true);
+  const isOrphaned = (name: string): boolean => isMarker(name) && !allNames.has(recordOfMarker(name));
+  const found = await Promise.all(names.filter((name) => !isOrphaned(name)).map(readZnode));
   const readable: TypeRecord[] = [];
   const markers = new Map<string, RecordMarker>();
   for (const znode of found.filter((candidate) => candidate !== undefined)) {
-    if (isMarker(znode.name)) markers.set(znode.name.slice(0, -MARKER_SUFFIX.length), parseMarker(znode, origin));
+    if (isMarker(znode.name)) markers.set(recordOfMarker(znode.name), parseMarker(znode, origin));
     else readable.push(parseRecord(znode, origin));
   }
-  return { readable, denied: denied.filter((name) => !isMarker(name)).sort(), markers };
+  const orphanedMarkers = names.filter(isOrphaned).map((name) => recordPath(root, name));
+  return { readable, denied: denied.filter((name) => !isMarker(name)).sort(), markers, orphanedMarkers };
 }
 
-const isMarker = (name: string): boolean => name.endsWith(MARKER_SUFFIX);
+export const isMarker = (nameOrPath: string): boolean => nameOrPath.endsWith(MARKER_SUFFIX);
+
+const recordOfMarker = (name: string): string => name.slice(0, -MARKER_SUFFIX.length);
 
 interface RecordZnode {
   readonly name: string;
@@ -143,17 +153,22 @@ function parseFields({ path, data }: RecordZnode): Readonly<Record<string, unkno
 }
 
 function parseMarker(znode: RecordZnode, currentOrigin: string): RecordMarker {
-  const { origin, zxid, replaced } = parseFields(znode);
+  const { origin, zxid, replaced, collections } = parseFields(znode);
   const isUsable = origin === currentOrigin && isFormattedZxid(zxid);
   return {
     version: znode.version,
     zxid: isUsable ? BigInt(zxid ?? znode.zxid) : NEXT_ZXID,
     isReplaced: replaced === true,
+    hasCollections: collections !== false,
   };
 }
 
-export function formatMarker({ zxid, isReplaced }: Omit<RecordMarker, 'version'>, origin: string): Buffer {
-  return Buffer.from(JSON.stringify({ version: FORMAT_VERSION, origin, zxid: formatZxid(zxid), replaced: isReplaced }));
+export function formatMarker(
+  { zxid, isReplaced, hasCollections }: Omit<RecordMarker, 'version'>,
+  origin: string,
+): Buffer {
+  const fields = { origin, zxid: formatZxid(zxid), replaced: isReplaced, collections: hasCollections };
+  return Buffer.from(JSON.stringify({ version: FORMAT_VERSION, ...fields }));
 }
 
 const isFormattedZxid = (zxid: unknown): zxid is string | null =>

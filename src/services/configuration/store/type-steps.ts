@@ -1,7 +1,14 @@
 /** Plans the steps that write the types of a change, as far as the permissions of the session allow. */
 import { hasReason, mayBeDone, ZkdError } from '../../../errors.js';
 import { aboutCredentials } from '../../../runtime/text/suggestion.js';
-import { isOpenAcl, OPEN_ACL, type TransactionStep, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import {
+  isOpenAcl,
+  isWorldReadable,
+  OPEN_ACL,
+  type AclEntry,
+  type TransactionStep,
+  type ZooKeeperSession,
+} from '../../../zookeeper/index.js';
 import { writeConflictError } from './commit.js';
 import { appOf } from './keys.js';
 import type { AclCache } from './acl-cache.js';
@@ -12,6 +19,7 @@ import type { KeyTree } from './tree.js';
 import { RecordDraft } from './type-drafts.js';
 import { planMarkerSteps } from './type-markers.js';
 import {
+  markerPath,
   newRecordName,
   prefixOfRecord,
   readOrigin,
@@ -90,10 +98,11 @@ class TypePlanner {
     for (const add of additions) add();
     // The origin is that of the state's parent.
     if (this.#context.state.version === null && this.#drafts.size > 0) await ensureNode(this.#session, ROOTS_PATH);
-    const [origin, mayDelete] = await Promise.all([readOrigin(this.#session), this.#isStateOpen()]);
+    const [origin, stateAcl] = await Promise.all([readOrigin(this.#session), this.#readStateAcl()]);
+    const mayDelete = isOpenAcl(stateAcl);
     const steps = [...this.#drafts.values()].flatMap((draft) => draft.toStep(origin, mayDelete) ?? []);
     const edits = { drafts: this.#drafts, written: this.#written };
-    for (const step of planMarkerSteps({ ...edits, tree, records: stored.records, origin, mayDelete }))
+    for (const step of planMarkerSteps({ ...edits, tree, records: stored.records, origin, stateAcl, mayDelete }))
       if (step.kind !== 'set' || (await this.#mayWrite(step.path))) steps.push(step);
     return { steps, written: this.#written, skipped: this.#skipped };
   }
@@ -109,7 +118,9 @@ class TypePlanner {
     const accepted: TypeUpdate[] = [];
     for (const update of updates) {
       const { after, before, hasStep } = update;
-      if (this.#isInPlace(update, suitable)) continue;
+      // Everyone sees when a record is written. That must not tell them whether a new secret fits its type.
+      const isNewSecret = hasStep && !isWorldReadable(scope.acl);
+      if (!isNewSecret && this.#isInPlace(update, suitable)) continue;
       if ((hasStep || mayWriteKeys) && (hasRecord || after === null)) {
         this.#written.push(update);
         if (after !== null) accepted.push(update);
@@ -144,9 +155,16 @@ class TypePlanner {
     await this.#context.acls.read(records.map(({ name }) => recordPath(this.#root, name)));
     for (const record of records) {
       const draft = await this.#edit(record);
-      if (draft && suitsScope(draft.source.acl, scope.acl)) suitable.push({ record, draft });
+      if (!draft || !suitsScope(draft.source.acl, scope.acl)) continue;
+      if (await this.#mayUpdateMarker(record)) suitable.push({ record, draft });
     }
     return suitable;
+  }
+
+  /** A record must get no types that its marker does not announce. */
+  async #mayUpdateMarker({ name }: TypeRecord): Promise<boolean> {
+    if (!this.#context.stored.records.markers.has(name)) return true;
+    return await this.#mayWrite(markerPath(this.#root, name));
   }
 
   /** Removes the entries that the change replaces. An entry in a record that is not writable stays, and is outdated. */
@@ -171,13 +189,13 @@ class TypePlanner {
     return this.#drafts.getOrInsertComputed(name, () => new RecordDraft({ path, acl, scope, record }));
   }
 
-  async #isStateOpen(): Promise<boolean> {
+  async #readStateAcl(): Promise<readonly AclEntry[]> {
     const { state, acls } = this.#context;
-    return state.version === null || isOpenAcl(await acls.readOne(statePath(this.#root)));
+    return state.version === null ? OPEN_ACL : await acls.readOne(statePath(this.#root));
   }
 
   async #mayCreateRecord(): Promise<boolean> {
-    if (await this.#isStateOpen()) return true;
+    if (isOpenAcl(await this.#readStateAcl())) return true;
     const path = recordPath(this.#root, 'trial');
     return await this.#isPermitted({ kind: 'create', path, data: new Uint8Array(), acl: OPEN_ACL });
   }

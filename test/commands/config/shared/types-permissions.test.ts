@@ -8,6 +8,7 @@ const BOB = { user: 'bob:pass' };
 const grant = ({ user }: { user: string }, permissions: string): readonly AclEntry[] =>
   parseAcl(`digest:${digestId(user)}:${permissions}`);
 const ALICE_ONLY = grant(ALICE, 'cdrwa');
+const ALICE_WRITES = [...ALICE_ONLY, ...parseAcl('world:anyone:r')];
 
 let world: ReturnType<typeof createTypedWorld>;
 beforeEach(() => {
@@ -97,6 +98,21 @@ describe('a user who was given access to secrets after they were applied', () =>
     expect(world.records()).toHaveLength(2);
   });
 
+  it('needs no types for secrets that are only strings', async () => {
+    const file = { secret: { host: 'h', password: 's' } };
+    await applyAndGrant(file, BOTH);
+    expect(await world.documentOf(['shop'], BOB)).toEqual(file);
+    expect((await world.run('export', [], BOB)).exitCode).toBe(0);
+  });
+
+  it('needs no types after the last list was removed', async () => {
+    world.znodes.put('/config/shop/secret', { acl: ALICE_ONLY });
+    await world.apply({ secret: { host: 'h', allow: [] } }, [], ALICE);
+    await world.run('rm', ['shop/secret.allow', '--yes'], ALICE);
+    await setAcl(BOTH, '/config/shop/secret', '/config/shop/secret/host');
+    expect(await world.documentOf(['shop'], BOB)).toEqual({ secret: { host: 'h' } });
+  });
+
   it.each([
     ['export', ['--show-secrets']],
     ['get', ['shop']],
@@ -165,6 +181,86 @@ describe('the types of keys that have become secret', () => {
     await setAcl(ALICE_ONLY, '/config/shop/db');
     await world.run('set', ['shop/db.auth', '-'], { ...ALICE, input: 'true' });
     expect(await readOpenRecords()).not.toContain('auth');
+  });
+});
+
+describe('the types of keys that stay secret in a folder that was opened', () => {
+  it('move when the file is applied again, so that everyone gets the other keys', async () => {
+    const file = { web: { port: 80 }, db: { pin: 1234, list: ['a'] } };
+    world.znodes.put('/config/shop', { acl: ALICE_ONLY });
+    await world.apply(file, [], ALICE);
+    await setAcl(ALICE_WRITES, '/config/shop', '/config/shop/web', '/config/shop/web/port');
+    await world.apply(file, [], ALICE);
+    expect(await world.documentOf(['shop/web'])).toEqual(file.web);
+    expect(await world.documentOf(['shop'], ALICE)).toEqual(file);
+    expect(await readOpenRecords()).not.toContain('pin');
+    expect((await world.apply(file, [], ALICE)).stderr).not.toContain('Stored');
+  });
+});
+
+describe('the marker of a secret record', () => {
+  const STATE = '/zkd/config/roots/config';
+  const findMarker = (): string => world.records().find((path) => path.endsWith('.marker')) ?? '';
+  async function applySecret(stateAcl = parseAcl('world:anyone:cdrwa'), secretAcl = ALICE_ONLY): Promise<void> {
+    await world.run('set', ['shop/name', 'x']);
+    await setAcl(stateAcl, STATE);
+    world.znodes.put('/config/shop/secret', { acl: secretAcl });
+    await world.apply({ secret: { host: 'h' } }, [], ALICE);
+  }
+
+  it('is ignored without its record, and removed by the next change of types', async () => {
+    await applySecret();
+    const marker = findMarker();
+    await using session = await world.open();
+    await session.delete(marker.replace('.marker', ''));
+    await session.transact([{ kind: 'set', path: marker, data: Buffer.from('{"version":99}') }]);
+    expect(await world.documentOf(['shop'], ALICE)).toEqual({ name: 'x', secret: { host: 'h' } });
+    await world.apply({ size: 1 });
+    expect(world.records()).not.toContain(marker);
+  });
+
+  it('is no more writable than the state', async () => {
+    await applySecret(ALICE_WRITES);
+    await using session = await world.open();
+    const write = session.transact([{ kind: 'set', path: findMarker(), data: Buffer.from('{"version":99}') }]);
+    expect(await failureOf(write)).toMatchObject({ code: 'denied' });
+  });
+
+  it('is left out if the ACL of the state is masked', async () => {
+    await applySecret([...grant(ALICE, 'crw'), ...grant(BOB, 'cdrwa')]);
+    expect(world.records()).toHaveLength(1);
+  });
+
+  it('hides no list of a user who cannot write it', async () => {
+    const both = [...ALICE_ONLY, ...grant(BOB, 'cdrwa')];
+    const carol = { user: 'carol:pass' };
+    await applySecret(ALICE_WRITES, both);
+    await setAcl([...ALICE_WRITES, ...grant(BOB, 'cdrwa')], STATE);
+    await world.apply({ secret: { allow: [] } }, [], BOB);
+    await setAcl([...both, ...grant(carol, 'r')], '/config/shop/secret', '/config/shop/secret/host');
+    expect(await failureOf(world.documentOf(['shop'], carol))).toMatchObject({ code: 'denied' });
+  });
+
+  it('does not hinder a large change by a user to whom its ACL is masked', async () => {
+    await applySecret([...ALICE_WRITES, ...grant(BOB, 'crw')], [...ALICE_ONLY, ...grant(BOB, 'cdrwa')]);
+    const large = 'x'.repeat(600_000);
+    await world.apply({ a: large, b: large, secret: { pin: 1 } }, [], BOB);
+    expect(await world.documentOf(['shop/secret'], BOB)).toEqual({ host: 'h', pin: 1 });
+  });
+
+  it('changes alike, and so does the state, whether or not a new value fits its type', async () => {
+    await applySecret();
+    await world.apply({ secret: { pin: 1 } }, [], ALICE);
+    await using session = await world.open();
+    const readCounters = async (): Promise<number[]> => {
+      const state = JSON.parse((await session.get(STATE)).data.toString()) as { typesRevision: number };
+      return [state.typesRevision, (await session.get(findMarker())).stat.version];
+    };
+    for (const input of ['2', 'text', 'other']) {
+      const before = await readCounters();
+      await world.run('set', ['shop/secret.pin', '-'], { ...ALICE, input });
+      expect(await readCounters()).toEqual(before.map((count) => count + 1));
+    }
   });
 });
 
