@@ -254,13 +254,13 @@ describe('bin/setup', { tags: ['root'] }, () => {
       expect(await readdir(join(cache, 'actionlint/bin'))).toEqual(['actionlint']);
     });
 
-    it("installs Python's venv, which Debian packages separately", { tags: ['root', 'apt'] }, async () => {
+    it("installs Python's venv and PyYAML, which Debian packages separately", { tags: ['root', 'apt'] }, async () => {
       await failInstallers();
       await sandbox.shim('dpkg-query', 'echo not-installed');
       onTestFinished(() => rm(join(sandbox.folder, 'shims/dpkg-query')));
       const { stdout } = await sandbox.setup(['--yes', '--with-tests'], machineEngine);
       await sandbox.calls();
-      expect(stdout).toMatch(/^packages +installing python3-venv$/m);
+      expect(stdout).toMatch(/^packages +installing python3-venv python3-yaml$/m);
     });
 
     it('installs Ruff and mypy with pip if conda-forge is unavailable, and retries after a failure', async () => {

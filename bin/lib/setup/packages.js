@@ -53,8 +53,7 @@ function missingTestPackages() {
   const packages = selectMissing(TEST_PACKAGES);
   // Without this package, Debian's Python cannot create the environment for Ruff and mypy.
   if (isDebian() && !isInstalled('python3-venv')) packages.push('python3-venv');
-  const hasPyYaml = outputOf('python3', ['-c', 'import yaml; print(yaml.__name__)']) === 'yaml';
-  if (isDebian() && !hasPyYaml && !isInstalled('python3-yaml')) packages.push('python3-yaml');
+  if (isDebian() && !isInstalled('python3-yaml')) packages.push('python3-yaml');
   if (hasChromiumPackage() && !hasProgram('chromium-headless-shell')) packages.push('chromium-headless-shell');
   if (process.platform === 'linux' && !existsSync(CNI_BRIDGE)) packages.push('containernetworking-plugins');
   return packages;
