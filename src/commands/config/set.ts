@@ -25,8 +25,8 @@ export default class ConfigSet extends ConfigurationCommand<ChangeDocument> {
   static override changes = true;
   static override summary = 'Set the value of one or several keys.';
   static override usage = 'config set (KEY [VALUE] | APP KEY=VALUE...)';
-  static override description = `A key starts with the name of its application; dots or slashes separate its parts. The value is stored byte for byte, including a trailing newline from stdin or a file. With KEY=VALUE, all keys are written or none. A key keeps the type that a JSON or YAML file gave it, or becomes a string if the value does not fit.
-Pass a secret on stdin or with --file, because other users can see the arguments of a command.`;
+  static override description = `A key starts with the name of its application; dots or slashes separate its parts. The value is stored byte for byte, including a trailing newline from stdin or a file. With KEY=VALUE, all keys are written or none.
+A key keeps the type that a JSON or YAML file gave it, or becomes a string if the value does not fit. Pass a secret on stdin or with --file, because other users can see the arguments of a command.`;
   static override examples = [
     { description: 'Set a key', command: '<%= config.bin %> config set shop/db.url jdbc:postgresql://db/shop' },
     {
