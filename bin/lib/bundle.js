@@ -52,6 +52,7 @@ const COMMON_FILES = {
   'find-ensemble': [
     'src/cluster/observe/(environment|select|address-owners|app-containers).ts',
     'src/cluster/actions/lifecycle/run-dependents.ts',
+    'src/cluster/actions/lifecycle/run-volumes.ts',
   ],
   // Otherwise `containers logs` would load all the code for ensembles, which has the other user of these files.
   'container-logs': ['src/servers/log-streams/container-logs.ts'],
