@@ -4,7 +4,7 @@ import { createPortCheck } from '../../cluster/index.js';
 import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { hasCode, ZkdError } from '../../errors.js';
 import { advice, cmd, type Advice } from '../../runtime/text/suggestion.js';
-import { DEFAULT_ROOT } from '../registry/index.js';
+import { rootFlags } from '../registry/index.js';
 import { DEFAULT_ADDRESS, formatPublication, readCreationSettings, type Publication } from './model/settings.js';
 import type { Balancer } from './observe.js';
 import type { UpRequest } from './up-request.js';
@@ -63,10 +63,9 @@ export function adviseOnFreePort({ name, creation: { service, registry, publish 
   const { cluster, connect, root } = registry;
   const clusterFlag = cluster === null ? [] : ['--cluster', cluster];
   const target = connect === null ? clusterFlag : ['--connect', connect];
-  const rootFlag = root === DEFAULT_ROOT ? [] : ['--root', root];
   const address = publish?.address ?? DEFAULT_ADDRESS;
   const desired = address === DEFAULT_ADDRESS ? 'auto' : formatPublication({ address, port: 'auto' });
-  const command = cmd`zkd lb up ${service} --name ${name} ${target} ${rootFlag} --publish ${desired}`;
+  const command = cmd`zkd lb up ${service} --name ${name} ${target} ${rootFlags(root)} --publish ${desired}`;
   return advice`To move the balancer to a free port: ${command}`;
 }
 
