@@ -25,7 +25,7 @@ export type { SyncOutcome } from './sync.js';
 export { findRegistryBalancers, planSyncAll, readInstances, syncCommand, type SyncedBalancer } from './sync-all.js';
 export type { UpOptions } from './resolve-request.js';
 export { planBalancer } from './up-plan.js';
-export type { UpPreview, UpResult } from './up-request.js';
+export type { UpRequest, UpPreview, UpResult } from './up-request.js';
 export { runAgentWithBalancers } from './agent.js';
 export { readServerState, selectFailing, type ServerState } from './server-state.js';
 export { chooseBalancer, type RemovalScope, type SparedBalancer } from './choose-removal.js';

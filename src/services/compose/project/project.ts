@@ -1,0 +1,74 @@
+/** What zkd needs to know about a compose project. No value of `environment` or `secrets` is ever shown. */
+import type { SpecFile } from '../../../cluster/index.js';
+import type { ContainerDetails, Labels } from '../../../engine/index.js';
+import type { UpRequest } from '../../balancer/index.js';
+import type { StartFile } from '../../configuration/index.js';
+
+export interface Project {
+  readonly name: string;
+  /** The folder to which relative paths refer. */
+  readonly folder: string;
+  /** The services of the active profiles, each after those that it depends on. */
+  readonly services: readonly ProjectService[];
+  /** The services of the other profiles, which have not left the file. */
+  readonly inactiveServices: readonly ProjectService[];
+  /** The engine's name of the network `default`, even if no service uses it. */
+  readonly defaultNetwork: string;
+  /** The settings in `x-zkd.cluster`. */
+  readonly cluster: SpecFile | undefined;
+  /** The absolute path in `x-zkd.config`. */
+  readonly configFile: string | undefined;
+}
+
+export interface ProjectService {
+  readonly name: string;
+  /** The name of the image, also if compose builds it. */
+  readonly image: string;
+  readonly isBuilt: boolean;
+  readonly replicas: number;
+  readonly dependencies: readonly Dependency[];
+  /** The hash of the definition, which compose stores in a label of each container. */
+  readonly hash: string;
+  readonly labels: Labels;
+  /** The names that the file registers. The image's labels can add others. */
+  readonly registeredNames: readonly string[];
+  readonly containerName: string | undefined;
+  /** Whether it publishes a fixed port of the host, or has a fixed address. */
+  readonly hasFixedPort: boolean;
+  readonly mounts: readonly ServiceMount[];
+  /** The engine's names of its networks. */
+  readonly networks: readonly string[];
+  readonly stopTimeoutMs: number | undefined;
+  /** The path in `x-zkd.lock`. */
+  readonly lock: string | undefined;
+  /** The files in `x-zkd.config`. */
+  readonly configFiles: readonly StartFile[];
+  /** The signal in `x-zkd.reloadSignal`, without the prefix `SIG`. */
+  readonly reloadSignal: string | undefined;
+  /** The settings in `x-zkd.balancer`. */
+  readonly balancer: Pick<UpRequest, 'explicit' | 'certificate'> | undefined;
+}
+
+export interface Dependency {
+  readonly service: string;
+  readonly condition: 'service_started' | 'service_healthy' | 'service_completed_successfully';
+  readonly isRequired: boolean;
+  /** Whether the dependent service is restarted after this one was updated. */
+  readonly restarts: boolean;
+}
+
+export interface ServiceMount {
+  readonly type: string;
+  /** The engine's name of a volume, or a path. An anonymous volume has none. */
+  readonly source: string | undefined;
+  readonly target: string;
+  readonly isReadOnly: boolean;
+}
+
+/** What the engine has of a project. */
+export interface ObservedProject {
+  /** The containers of each service, by rising number, including stopped ones and those of services that have left. */
+  readonly containers: ReadonlyMap<string, readonly ContainerDetails[]>;
+  /** The id of each active service's image, if the engine has it. */
+  readonly imageIds: ReadonlyMap<string, string>;
+}
