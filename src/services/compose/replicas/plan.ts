@@ -1,0 +1,21 @@
+/** What zkd does with the containers of one service. */
+import type { StartFilesPlan } from '../../configuration/index.js';
+import type { Compose, Project } from '../project/index.js';
+
+export interface ServicePlan {
+  readonly service: string;
+  /** `replace` works one replica at a time. `recreate` leaves the service to compose, which stops all replicas. */
+  readonly action: 'none' | 'create' | 'start' | 'scale' | 'replace' | 'recreate';
+  /** A clause about the service, such as "its image has changed". */
+  readonly reason: string;
+  /** Whether the service is unavailable for a time, and has no rollback. */
+  readonly isInterrupted: boolean;
+  readonly steps: readonly string[];
+}
+
+export interface ServiceInput {
+  readonly project: Project;
+  readonly compose: Compose;
+  /** The files that each container gets before it starts. */
+  readonly startFiles?: StartFilesPlan;
+}
