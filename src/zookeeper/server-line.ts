@@ -12,6 +12,9 @@ export interface ListedServer {
   readonly clientHost: string | undefined;
   /** The port for clients without TLS. */
   readonly clientPort: number | undefined;
+  /** The address for clients with TLS, which a line can have since ZooKeeper 3.10, as in `;2181;2281` or `;;2281`. */
+  readonly tlsHost?: string;
+  readonly tlsPort?: number;
   /** The line up to the client address, in the form that `reconfig` accepts. */
   readonly peerPart: string;
   /** The member's group and the weight of its vote. They are set only if the configuration has groups. */
@@ -34,9 +37,10 @@ const toPort = (digits: string | undefined): number | undefined => (digits === u
 
 /** Parses the text after `server.N=`. */
 export function parseServerLine(line: string): ListedServer {
-  const [peerPart = '', clientPart = ''] = line.split(';');
+  const [peerPart = '', clientPart = '', tlsPart = ''] = line.split(';');
   const [, ipv6Host, otherHost, quorumPort, electionPort] = PEER_ADDRESS.exec(peerPart) ?? [];
   const [, clientHost, clientPort] = CLIENT_ADDRESS.exec(clientPart) ?? [];
+  const [, tlsHost, tlsPort] = CLIENT_ADDRESS.exec(tlsPart) ?? [];
   const [, keeperHost, keeperRole] = KEEPER_LINE.exec(line) ?? [];
   return {
     host: keeperHost ?? ipv6Host ?? otherHost,
@@ -45,6 +49,8 @@ export function parseServerLine(line: string): ListedServer {
     role: /(^|:)observer$/.test(peerPart) || keeperRole === 'learner' ? 'observer' : 'participant',
     clientHost,
     clientPort: toPort(clientPort),
+    // The third part of a line of ClickHouse Keeper is a priority.
+    ...(keeperRole === undefined && tlsPort !== undefined && { tlsHost, tlsPort: Number(tlsPort) }),
     peerPart,
   };
 }

@@ -13,12 +13,13 @@ export function toNetworkSettings({ settings, members: servers, myId }: ServerSe
   const serverId = myId ?? null;
   const ownLine = serverId === null ? undefined : servers.get(serverId);
   const portOf = (key: string): number | undefined => Number(settings.get(key)) || undefined;
-  const plainPort = portOf('clientPort') ?? ownLine?.clientPort ?? findCommonPort(servers);
-  return { serverId, servers, plainPort, tlsPort: portOf('secureClientPort') };
+  const plainPort = portOf('clientPort') ?? ownLine?.clientPort ?? findCommonPort(servers, 'clientPort');
+  const tlsPort = portOf('secureClientPort') ?? ownLine?.tlsPort ?? findCommonPort(servers, 'tlsPort');
+  return { serverId, servers, plainPort, tlsPort };
 }
 
-function findCommonPort(servers: ServerList): number | undefined {
-  const [port, ...others] = new Set(Array.from(servers.values(), ({ clientPort }) => clientPort));
+function findCommonPort(servers: ServerList, kind: 'clientPort' | 'tlsPort'): number | undefined {
+  const [port, ...others] = new Set(Array.from(servers.values(), (server) => server[kind]));
   return others.length === 0 ? port : undefined;
 }
 

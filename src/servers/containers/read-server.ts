@@ -67,8 +67,10 @@ async function readSetup(
 }
 
 /** The id is needed only to find the server's own line, if that has the client port. */
-const needsId = ({ members }: ServerSetup): boolean =>
-  new Set(Array.from(members.values(), ({ clientHost, clientPort }) => `${clientHost}:${clientPort}`)).size > 1;
+const needsId = ({ members }: ServerSetup): boolean => {
+  const addresses = Array.from(members.values(), (line) => `${line.clientHost}:${line.clientPort};${line.tlsPort}`);
+  return new Set(addresses).size > 1;
+};
 
 /** The whitelist can also be an option of Java, which images take from a variable. */
 const setsWhitelist = ({ env }: ContainerDetails, { settings }: ServerSetup): boolean =>

@@ -80,16 +80,16 @@ function inferPodHost(id: number, lines: ServerList, { tunnel }: Address): strin
 
 /** Returns the address at which to try a listed member, or undefined if its line has no usable host. */
 function toCandidate(id: number, listed: ListedServer, known: Address): Candidate | undefined {
-  const { clientHost, clientPort } = listed;
+  const clientHost = known.tls ? (listed.tlsHost ?? listed.clientHost) : listed.clientHost;
+  const port = known.tls ? listed.tlsPort : listed.clientPort;
   const isOwnHost = listed.host !== undefined && known.tunnel?.isOwnHost?.(listed.host) === true;
   // The tunnel ends inside a pod, so the address on which its server listens does not matter.
   const hosts = isOwnHost ? [listed.host] : [clientHost, listed.host];
   const host = hosts.find((name) => name !== undefined && !isWildcardHost(name));
   if (host === undefined || !isPlainHost(host)) return undefined;
   if (isLoopback(host) && !isLoopback(known.host)) return undefined;
-  // The configuration lists only the port without TLS.
-  const isPortKnown = clientPort !== undefined && !known.tls;
-  const address = { host, port: isPortKnown ? clientPort : known.port, tls: known.tls, tunnel: known.tunnel };
+  const isPortKnown = port !== undefined;
+  const address = { host, port: port ?? known.port, tls: known.tls, tunnel: known.tunnel };
   const server = { name: formatServer(address), address, isBalanced: false, states: [], mayBeUnused: false };
   return { id, server, isPortKnown, isOwnHost };
 }

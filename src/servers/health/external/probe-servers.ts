@@ -114,7 +114,8 @@ export function assignIds(probed: readonly ProbedServer[]): NumberedServer[] {
     const { host, port, tunnel } = server.address;
     const names = tunnel?.aliasesOf?.(host) ?? [host];
     const isOwnLine = (line: ListedServer): boolean => names.some((name) => isSameHost(line.host, name));
-    const similarity = (line: ListedServer): number => 2 * Number(isOwnLine(line)) + Number(line.clientPort === port);
+    const hasPort = (line: ListedServer): boolean => line.clientPort === port || line.tlsPort === port;
+    const similarity = (line: ListedServer): number => 2 * Number(isOwnLine(line)) + Number(hasPort(line));
     const [best] = [...serverLines]
       .filter(([id]) => !usedIds.has(id))
       .sort(([idA, lineA], [idB, lineB]) => similarity(lineB) - similarity(lineA) || idA - idB);
