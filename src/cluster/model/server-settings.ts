@@ -1,6 +1,6 @@
 /**
- * Lists the settings of ZooKeeper 3.5 to 3.9: where each one takes effect, and which release introduced it. The lists
- * are taken from the source code of 3.5.10, 3.6.4, 3.7.2, 3.8.6 and 3.9.6. Pure.
+ * Lists the settings of ZooKeeper 3.5 to 3.10: where each one takes effect, and which release introduced it. The lists
+ * are taken from the source code of 3.5.10, 3.6.4, 3.7.2, 3.8.8, 3.9.7 and 3.10.0. Pure.
  */
 import { getHashes } from 'node:crypto';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
@@ -57,17 +57,23 @@ const KEYS_BY_RELEASE: Readonly<Record<string, string>> = {
   '3.7.2': 'client.certReload',
   '3.8': 'oraclePath',
   '3.8.2': 'fips-mode',
+  '3.8.8': 'multiRead.maxOps multiRead.maxResponseBytes',
   '3.9': `
     admin.needClientAuth admin.rateLimiterIntervalInMS admin.restore.enabled admin.snapshot.enabled
     serializeLastProcessedZxid.enabled`,
   '3.9.3': 'IPAuthenticationProvider.usexforwardedfor',
+  '3.9.7': 'kerberos.shutdownTimeoutMs',
 };
 
 /**
  * Keys that are missing from the first patch releases of a later minor release, each with the patch release that added
  * it there.
  */
-const BACKPORTS: ReadonlyMap<string, string> = new Map([['client.certReload', '3.8.5']]);
+const BACKPORTS: ReadonlyMap<string, string> = new Map([
+  ['client.certReload', '3.8.5'],
+  ['multiRead.maxOps', '3.9.7'],
+  ['multiRead.maxResponseBytes', '3.9.7'],
+]);
 
 /**
  * Names that ZooKeeper's guide lists as if they were keys, although no server reads them. Each name maps to the real
@@ -197,7 +203,7 @@ export function findSettingWarning(key: string, version: string | null): string 
     return `Setting "${key}" has no effect, although ZooKeeper's guide lists it; use "${actualKey}"`;
   const [closest] = findSimilarWords(name, [...RELEASE_BY_KEY.keys(), ...JAVA_PROPERTIES]);
   const hint = closest === undefined ? '' : `; did you mean "${closest}"?`;
-  return `ZooKeeper 3.5 to 3.9 has no setting "${key}"${hint}`;
+  return `ZooKeeper 3.5 to 3.10 has no setting "${key}"${hint}`;
 }
 
 const minorOf = (version: string): number => Number(/^\d+\.(\d+)/.exec(version)?.[1] ?? 0);

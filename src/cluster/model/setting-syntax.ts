@@ -1,6 +1,6 @@
 /**
  * Lists how the server parses the settings for which it tolerates an invalid value. The lists are taken from the source
- * code of ZooKeeper 3.8.6 and 3.9.5. Pure.
+ * code of ZooKeeper 3.8.6, 3.9.5 and 3.10.0. Pure.
  */
 import { isJavaProperty } from './server-settings.js';
 
@@ -80,9 +80,9 @@ const PROPERTIES: SyntaxTable = [
     connection_throttle_local_session_weight connection_throttle_renew_session_weight connection_throttle_tokens
     globalOutstandingLimit leader.ackLoggingFrequency leader.maxConcurrentDiffSyncs leader.maxConcurrentSnapSyncs
     maxBatchSize maxCnxns maxGetChildrenResponseCacheSize maxInProcessingDeadWatchers maxResponseCacheSize
-    messageTracker.BufferSize netty.server.outstandingHandshake.limit nio.numSelectorThreads nio.numWorkerThreads
-    pathStats.maxDepth pathStats.slotCapacity pathStats.topPathMax request_throttle_max_requests watcherCleanThreadsNum
-    watcherCleanThreshold znode.container.maxPerMinute`,
+    messageTracker.BufferSize multiRead.maxOps netty.server.outstandingHandshake.limit nio.numSelectorThreads
+    nio.numWorkerThreads pathStats.maxDepth pathStats.slotCapacity pathStats.topPathMax request_throttle_max_requests
+    watcherCleanThreadsNum watcherCleanThreshold znode.container.maxPerMinute`,
   ],
   [{ ...INTEGER, minimum: 0 }, 'electionPortBindRetry'],
   [{ ...INTEGER, minimum: 1 }, 'commitProcessor.maxCommitBatchSize'],
@@ -102,6 +102,8 @@ const PROPERTIES: SyntaxTable = [
   ],
   [{ ...INTEGER, unit: 'seconds' }, 'pathStats.slotDuration watcherCleanIntervalInSeconds'],
   [LONG, 'pathStats.delay pathStats.initialDelay'],
+  [{ ...LONG, unit: 'bytes' }, 'multiRead.maxResponseBytes'],
+  [{ ...LONG, unit: 'milliseconds', minimum: 0 }, 'kerberos.shutdownTimeoutMs'],
   [{ ...LONG, unit: 'kilobytes' }, 'snapSizeLimitInKb txnLogSizeLimitInKb'],
   [
     { ...LONG, unit: 'milliseconds' },

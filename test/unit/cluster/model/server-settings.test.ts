@@ -99,6 +99,10 @@ it.each([
   ['fips-mode', '3.9.6', undefined],
   ['fips-mode', '3.8', undefined],
   ['fips-mode', '3.8.0', 'Setting "fips-mode" has no effect in ZooKeeper 3.8.0: it requires 3.8.2'],
+  ['kerberos.shutdownTimeoutMs', '3.9.7', undefined],
+  ['multiRead.maxResponseBytes', '3.10.0', undefined],
+  ['multiRead.maxOps', '3.8.8', undefined],
+  ['multiRead.maxOps', '3.9.6', 'Setting "multiRead.maxOps" has no effect in ZooKeeper 3.9.6: it requires 3.9.7'],
   ['client.portUnification', '3.5.10', undefined],
   ['client.certReload', '3.7.2', undefined],
   ['client.certReload', '3.9.0', undefined],
@@ -108,9 +112,9 @@ it.each([
     '3.9.6',
     `Setting "throttledOpWaitTime" has no effect, although ZooKeeper's guide lists it; use "throttled_op_wait_time"`,
   ],
-  ['snapcount', '3.9.3', 'ZooKeeper 3.5 to 3.9 has no setting "snapcount"; did you mean "snapCount"?'],
-  ['jute.maxbufer', '3.9.3', 'ZooKeeper 3.5 to 3.9 has no setting "jute.maxbufer"; did you mean "jute.maxbuffer"?'],
-  ['something.else', '3.9.3', 'ZooKeeper 3.5 to 3.9 has no setting "something.else"'],
+  ['snapcount', '3.9.3', 'ZooKeeper 3.5 to 3.10 has no setting "snapcount"; did you mean "snapCount"?'],
+  ['jute.maxbufer', '3.9.3', 'ZooKeeper 3.5 to 3.10 has no setting "jute.maxbufer"; did you mean "jute.maxbuffer"?'],
+  ['something.else', '3.9.3', 'ZooKeeper 3.5 to 3.10 has no setting "something.else"'],
 ])('the warning for %s on ZooKeeper %s is %s', (key, version, warning) => {
   expect(findSettingWarning(key, version)).toBe(warning);
 });
