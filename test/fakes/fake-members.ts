@@ -34,6 +34,8 @@ export interface Misbehaviour {
   readonly isCutOff?: boolean;
   /** It keeps the trust store of its start, although it is configured to reload it. */
   readonly ignoresReload?: boolean;
+  /** It closes its client port when its address leaves the server list, as ZooKeeper 3.10 does. */
+  readonly closesUnlistedPort?: boolean;
   /** The number of transactions that the member is behind. */
   readonly lag?: number;
   /** The earlier epoch in which the member has stayed. */
@@ -50,7 +52,7 @@ interface Server {
   readonly standalone: boolean;
   mismatches: number;
   /** The kinds of connections that the server accepts, as configured at its start. */
-  readonly accepts: { readonly plain: boolean; readonly tls: boolean };
+  accepts: { readonly plain: boolean; readonly tls: boolean };
   readonly expiresAt: Date | undefined;
   /** The trust store at its start. */
   readonly trustStore: string;
@@ -355,10 +357,21 @@ export class FakeMembers {
       else list.delete(Number(part));
     }
     this.#changed.set(ensembleOf(container), list);
-    for (const server of this.#running(target.cluster)) learn(server, list);
+    for (const server of this.#running(target.cluster)) {
+      this.#closeUnlistedPort(server, list);
+      learn(server, list);
+    }
     // A leader that removes itself hands over, and drops all connections before it replies.
     if (!list.has(quorum.leader)) return reject('ConnectionLoss exception');
     return { stdout: Buffer.from(`${members.replaceAll(',', '\n')}\nCommitted new configuration`) };
+  }
+
+  #closeUnlistedPort(server: Server, list: ReadonlyMap<number, string>): void {
+    const { id, container } = server;
+    if (!this.#misbehaviours.get(container.name)?.closesUnlistedPort || list.get(id)?.includes(';')) return;
+    server.accepts = { plain: false, tls: false };
+    const thread = `QuorumPeer[myid=${id}](plain=disabled)(secure=disabled)`;
+    this.#engine.log(container.id, `2027-01-10 01:05:11,310 [myid:] - INFO  [${thread}:QuorumPeer@973] - broadcast`);
   }
 
   /** The version of the list of servers, in hex. */

@@ -12,8 +12,10 @@ import { readRecord, type EnsembleRecord } from '../model/record.js';
 import { LOGIN_SETTINGS } from '../model/server-settings.js';
 import { findLeader } from '../../servers/health/index.js';
 import type { ObservedMember } from '../observe/observe.js';
+import { hasNoClientPort } from '../health/liveness.js';
 import type { MemberView } from '../health/member-view.js';
 import type { Placement } from '../placement/placement.js';
+import { refuseClosedPorts } from '../plan/client-address-guard.js';
 import type { RollingSteps } from './roll.js';
 import { reconfigure, type ReconfigFailure, type ServerChange } from './reconfigure.js';
 import { compare } from '../../runtime/compare.js';
@@ -95,7 +97,8 @@ export async function announcePort(
 
 /**
  * Removes the client addresses from the server list, before the first member restarts with TLS only or with an alias.
- * Running servers keep their ports. From then on, a member's client port is stored only in that member's configuration.
+ * Running servers before 3.10 keep their ports. From then on, a member's client port is stored only in that member's
+ * configuration.
  */
 export async function dropClientParts(
   member: DesiredMember,
@@ -104,16 +107,19 @@ export async function dropClientParts(
 ): Promise<void> {
   const ownRecord = readRecord(old.container.labels);
   if (ownRecord && omitsClientParts(ownRecord)) return;
+  let { members } = (await context.rollingSteps.awaitAll()).ensemble;
   let lastFailure: ReconfigFailure | undefined;
   const failure = await tryTwice(async () => {
-    const { members } = (await context.rollingSteps.awaitAll()).ensemble;
     const { servers: listed, serversVersion: version = null } = findLeader(members)?.health ?? {};
     // Without a list, nothing shows that an earlier attempt was committed.
     if (!listed) return lastFailure;
     if ([...listed.values()].every(({ clientPort }) => clientPort === undefined)) return undefined;
+    const releases = members.map(({ health }) => health.status?.version);
+    refuseClosedPorts(context.record, releases);
     const existing = members.flatMap(({ observed }) => observed ?? []);
     await Promise.all(existing.map((observed) => pinPort(observed, context.placement)));
     lastFailure = await reconfigureThrough(member, { action: 'add', members: [], listed, version }, context);
+    members = await requireOpenPorts(context);
     return lastFailure;
   });
   if (failure)
@@ -121,6 +127,21 @@ export async function dropClientParts(
       suggestions: [...suggestOptionalLogin(failure, context.record), 'Run the same command again'],
       details: { member: member.id },
     });
+}
+
+/** Waits for the members after a change of the list, and returns them. Rejects if it has closed their client ports. */
+async function requireOpenPorts({ record, rollingSteps }: ServerListContext): Promise<readonly MemberView[]> {
+  const { members } = (await rollingSteps.awaitAll()).ensemble;
+  const closed = members.filter(hasNoClientPort).map(({ id }) => id);
+  if (closed.length === 0) return members;
+  throw new ZkdError(
+    'failure',
+    `After zkd removed the client addresses from the server list, ${formatMemberIds(closed)} stopped serving clients`,
+    {
+      suggestions: [advice`To repair the ensemble and finish the change: ${cmd`zkd cluster up ${record.cluster}`}`],
+      details: { members: closed },
+    },
+  );
 }
 
 async function pinPort({ id, container }: ObservedMember, { pinClientPort }: Placement): Promise<void> {

@@ -8,7 +8,7 @@ import { evaluateReadiness } from '../health/readiness.js';
 import { PROBE_TIMEOUT_MS, type ReadinessResult, summarizeCauses } from '../../servers/health/index.js';
 import { viewMembers, type EnsembleView } from '../health/view.js';
 import { type StepObserver, step } from '../../runtime/step-observer.js';
-import { findProtectedMembers } from '../health/liveness.js';
+import { findProtectedMembers, hasNoClientPort } from '../health/liveness.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { hasCrashed } from '../health/problems/container-problems.js';
 import { isElecting, viewAfterElection } from '../health/await-election.js';
@@ -81,5 +81,6 @@ function healthOf({ members }: EnsembleView): ClusterHealth {
   const healthy = new Set(evaluations.filter(({ inSync, problem }) => inSync === true || !problem).map(({ id }) => id));
   const unknown = findProtectedMembers(members).filter(({ id, change }) => !healthy.has(id) && !change);
   const crashed = members.filter(hasCrashed).map(({ id }) => id);
-  return { leader, healthy, crashed, unknown: unknown.map(({ id }) => id) };
+  const closed = members.filter(hasNoClientPort).map(({ id }) => id);
+  return { leader, healthy, crashed, closed, unknown: unknown.map(({ id }) => id) };
 }

@@ -16,6 +16,7 @@ import { DEFAULT_SETTINGS, mergeSettings, SETTINGS } from '../model/settings.js'
 import { findSettingWarning } from '../model/server-settings.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { refuseUnreachableCreation } from '../plan/reachability-guards.js';
+import { checkClientAddresses } from './client-addresses.js';
 import { predictHealthAfterFault, readClusterHealth } from './cluster-health.js';
 import { checkHostFiles } from './host-files.js';
 import { checkImageChange } from './image-change.js';
@@ -55,6 +56,7 @@ export async function gatherMembers(
   const roll = needsHealth(planInput, observed) ? await readHealth(request, observed, context) : undefined;
   const upgrade = await checkImageChange(request, { imageId, view: roll?.view }, observed, context);
   const plan = planEnsemble({ ...planInput, ...(roll && { health: roll.health, upgrade }) }, observed);
+  await checkClientAddresses(plan.record, observed, roll?.view, context);
   // A dry run has no image if it would have to pull one.
   if (plan.operations.length > 0 && imageId !== '') await checkHostFiles(context.engine, plan.record, observed);
   return plan;

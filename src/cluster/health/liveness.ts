@@ -12,8 +12,15 @@ export function isLive(member: MemberView): boolean {
   const { observed, isAttached, health } = member;
   if (observed?.container.state !== 'running' || !isAttached || hasBadCertificate(health)) return false;
   const isOnLostHost = observed.container.swarmError !== undefined && health.probeFailure !== null;
-  return !isOnLostHost && !isCrashLoop(member);
+  return !isOnLostHost && !isCrashLoop(member) && !hasNoClientPort(member);
 }
+
+const isPortClosed = ({ health }: MemberView): boolean =>
+  health.probeFailure === 'closed' || health.probeFailure === 'port-closed';
+
+/** Returns whether a member's log shows that it runs without a client port, which only a restart opens again. */
+export const hasNoClientPort = (member: MemberView): boolean =>
+  isPortClosed(member) && (member.evidence?.findings?.some(({ kind }) => kind === 'no-client-port') ?? false);
 
 /** Returns the live members if enough of them vote to form a quorum. Otherwise there is no quorum to protect. */
 export function findProtectedMembers(members: readonly MemberView[]): MemberView[] {
@@ -36,9 +43,7 @@ export function startPhaseOf(member: MemberView): StartPhase | undefined {
 const MAX_FIRST_LINE_MS = 60_000;
 
 function isBeforeFirstLine(member: MemberView): boolean {
-  const { health, evidence } = member;
-  const isClosed = health.probeFailure === 'closed' || health.probeFailure === 'port-closed';
-  return isClosed && evidence?.logTail.length === 0 && uptimeMs(member) < MAX_FIRST_LINE_MS;
+  return isPortClosed(member) && member.evidence?.logTail.length === 0 && uptimeMs(member) < MAX_FIRST_LINE_MS;
 }
 
 export const isStarting = (member: MemberView): boolean => startPhaseOf(member) !== undefined;

@@ -20,6 +20,8 @@ export interface ClusterHealth {
   /** The other members that run and are not crashing. The quorum may depend on them, but they do not count for it. */
   readonly unknown: readonly number[];
   readonly crashed?: readonly number[];
+  /** The members that have closed their client ports, because their addresses have left the server list. */
+  readonly closed?: readonly number[];
   /** The stopped members that must not start until the other stopped members have started. */
   readonly late?: readonly number[];
 }
@@ -78,7 +80,9 @@ export function rollOperations(
       const old = observed.members.get(member.id);
       if (!old) return [];
       // Changing a member's port needs a quorum, so such a step waits for the others even if the member is unhealthy.
-      const isHealthy = isMoved || health.healthy.has(member.id);
+      // That does not apply if its address has already left the list.
+      const needsQuorum = isMoved && !health.closed?.includes(member.id);
+      const isHealthy = needsQuorum || health.healthy.has(member.id);
       const position = positionOf(member, health);
       const base = {
         key: `roll-${member.id}`,

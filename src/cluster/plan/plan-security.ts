@@ -7,6 +7,7 @@ import { TLS_STEPS, describeUserChanges, isRenewalDue, type Security, type TlsSt
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { planUserUpdates, withRemovals, type UserUpdate } from './plan-users.js';
 import type { UpRequest } from './up-request.js';
+import { compareVersions } from '../../runtime/text/versions.js';
 import { isLoopback } from '../../runtime/loopback.js';
 import { parseConnections, type ClientConnection } from '../../zookeeper/index.js';
 import type { MemberView } from '../health/member-view.js';
@@ -59,15 +60,12 @@ export function nextSecurity(
   return { ...before, step: step ?? before.step, goal, engineNames, users: users(before.users) };
 }
 
-/**
- * Rejects a conversion on versions other than 3.8 and 3.9. Later releases close the plain port at a different point,
- * and earlier ones are untested.
- */
+/** Rejects a conversion on releases before 3.8, on which it is untested. */
 export function refuseUnsupportedVersion(name: string, version: string | null): void {
-  if (version === null || /^3\.[89](\.|$)/.test(version)) return;
+  if (version === null || compareVersions(version, '3.8') >= 0) return;
   throw new ZkdError(
     'refused',
-    `Ensemble "${name}" runs ZooKeeper ${version}, but only 3.8 and 3.9 can be converted to TLS`,
+    `Ensemble "${name}" runs ZooKeeper ${version}, but a conversion to TLS requires 3.8 or later`,
     {
       suggestions: ['Restore a backup of it into a new ensemble, with --secure'],
       details: { cluster: name },
