@@ -30,7 +30,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        image: ['', 'zookeeper:3.9']
+        image: ['', 'zookeeper:3.9', 'zookeeper:3.10']
         shard: [1/4, 2/4, 3/4, 4/4]
     steps:
       - uses: actions/checkout@v7

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { ZK_CLI } from '../support/clients/external-clients.js';
 import { until, useWriters } from '../support/clients/curator-writer.js';
+import { IMAGE_3_9 } from '../support/images.js';
 import { buildOwnImage } from '../support/own-image.js';
 import { docker, IMAGE, createZnode, status, succeed, up, useEnsembles } from '../support/scenario.js';
 import { startZkd, zkd } from '../support/zkd.js';
@@ -52,7 +53,7 @@ it.each([IMAGE, 'zkd/zookeeper:3.8'])(
 it.each(['--size 3', '--size 1', '--size 1 --growable', '--size 2 --observers 1', '--ephemeral'])(
   'an ensemble with %s gets an alias and keeps its data and published ports',
   async (shape) => {
-    const { cluster } = await up(ensembles.name(), '--image', IMAGE, ...SMALL, ...shape.split(' '));
+    const { cluster } = await up(ensembles.name(), '--image', IMAGE_3_9, ...SMALL, ...shape.split(' '));
     await createZnode(cluster, '/kept', 'hello');
     expect((await up(cluster.name, ...ALIAS, '--yes')).cluster.connect).toBe(cluster.connect);
     await expectAliasServes(cluster.name);
@@ -65,7 +66,7 @@ it.each(['--size 3', '--size 1', '--size 1 --growable', '--size 2 --observers 1'
 it.each(['--alias=zookeeper', '--secure'])(
   'members that restart in the middle of a killed up %s keep their client ports',
   async (change) => {
-    const { cluster } = await up(ensembles.name(), '--image', IMAGE, ...SMALL);
+    const { cluster } = await up(ensembles.name(), '--image', IMAGE_3_9, ...SMALL);
     const { name } = cluster;
     await createZnode(cluster, '/kept', 'hello');
     // The next step drops the client parts in both cases.

@@ -3,19 +3,20 @@ import { afterEach, expect, it } from 'vitest';
 import { ENGINE_KINDS, startContainedEngine, type ContainedEngine } from '../support/machines/contained-engine.js';
 import { httpServerImage } from '../support/http-server.js';
 import { killUp, nth } from '../support/scenarios/killed-up.js';
-import { docker, IMAGE, status, succeed } from '../support/scenario.js';
+import { IMAGE_3_9 } from '../support/images.js';
+import { docker, status, succeed } from '../support/scenario.js';
 import { startZkd, zkd } from '../support/zkd.js';
 
 /** A busy machine needs more than the usual minute. */
 const PATIENT = ['--timeout', '5m'];
-const SMALL = ['--image', IMAGE, '--heap', '64m', '--tick-time', '500ms', ...PATIENT];
+const SMALL = ['--image', IMAGE_3_9, '--heap', '64m', '--tick-time', '500ms', ...PATIENT];
 
 let engine: ContainedEngine | undefined;
 afterEach(() => engine?.close());
 
 it.each(ENGINE_KINDS)('%s supports everything that zkd needs from an engine', async (kind) => {
   const server = await httpServerImage();
-  engine = await startContainedEngine(kind, [IMAGE, server, 'zkd/haproxy:2.6']);
+  engine = await startContainedEngine(kind, [IMAGE_3_9, server, 'zkd/haproxy:2.6']);
   const name = 'life';
   // Podman has some volumes of the first member by then.
   const inTheMiddle = nth(3, /^POST \/(volumes|containers)\/create$/);

@@ -1,6 +1,6 @@
 /** A secure ensemble on three hosts, and a fourth manager without a member. */
 import { beforeAll, expect, it } from 'vitest';
-import { IMAGE } from '../support/images.js';
+import { IMAGE, IMAGE_3_9 } from '../support/images.js';
 import { commandsOn, useSwarmHosts } from '../support/machines/swarm-hosts.js';
 
 const NAMES = ['host1', 'host2', 'host3', 'host4'];
@@ -18,7 +18,9 @@ beforeAll(async () => {
 });
 
 it('an ensemble is converted, and zkd can connect from every manager', async () => {
-  expect(await succeed(`${CREATE} && zkd znode create /kept hello`)).toContain('--secure');
+  if (IMAGE_3_9 !== IMAGE) for (const host of NAMES) await hosts.load(host, IMAGE_3_9);
+  const create = `${UP} --swarm --image ${IMAGE_3_9} --heap 96m`;
+  expect(await succeed(`${create} && zkd znode create /kept hello`)).toContain('--secure');
   await succeed(`${UP} --secure`);
   for (const host of NAMES) expect(await succeed('zkd cluster status', host)).toContain('healthy, secure');
   await succeed('zkd cluster down zk --volumes');

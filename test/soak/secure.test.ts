@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { IMAGE_3_8 } from '../support/images.js';
+import { IMAGE_3_8, IMAGE_3_9 } from '../support/images.js';
 import { replaceCertificate } from '../support/member-certificate.js';
 import { testSecuring } from '../support/scenarios/secure.js';
 import { docker, IMAGE, status, succeed, up, useEnsembles } from '../support/scenario.js';
@@ -57,7 +57,7 @@ describe('a secure ensemble', () => {
   it.each(['--size 1', '--size 1 --growable', '--size 2 --observers 1', '--ephemeral'])(
     'is converted from %s',
     async (shape) => {
-      const name = await create(...shape.split(' '));
+      const name = await create('--image', IMAGE_3_9, ...shape.split(' '));
       await up(name, '--secure', '--yes');
       await addUser(name);
       await expectHealthy(name);

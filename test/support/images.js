@@ -4,10 +4,13 @@
 export const BUILT_IMAGE = 'zkd/zookeeper:3.9';
 
 /**
- * The image under test. `ZKD_TEST_IMAGE` names another one of ZooKeeper 3.9, such as the official image, so a test must
- * not assume its name, its labels or its patch release.
+ * The image under test. `ZKD_TEST_IMAGE` names another one of ZooKeeper 3.9 or later, such as the official image, so a
+ * test must not assume its name, its labels or its release.
  */
 export const IMAGE = process.env['ZKD_TEST_IMAGE'] || BUILT_IMAGE;
+
+/** For what ZooKeeper 3.10 cannot do: a downgrade, and the removal of the client addresses from the server list. */
+export const IMAGE_3_9 = /:3\.9\b/.test(IMAGE) ? IMAGE : BUILT_IMAGE;
 
 /** The previous minor release, for upgrades and for behaviour that differs. */
 export const IMAGE_3_8 = 'zkd/zookeeper:3.8';
@@ -16,7 +19,7 @@ export const IMAGE_3_8 = 'zkd/zookeeper:3.8';
 export const IMAGE_3_9_3 = 'zkd/zookeeper:3.9.3';
 
 /**
- * Returns the image of a minor release.
+ * Returns the image of 3.8 for that release, and otherwise the image under test.
  *
  * @param {string} release
  * @returns {string}

@@ -52,7 +52,7 @@ Environment:
   ZKD_IMAGE_SOURCE=debian      build images without trying a pull
   ZKD_NODE_ARCHIVES            https://nodejs.org/dist or a mirror of it, used
                                for releases of Node if micromamba is missing
-  ZKD_TEST_IMAGE               an image of ZooKeeper 3.9 that is pulled for tests
+  ZKD_TEST_IMAGE               an image of ZooKeeper that is pulled for tests
 
 Exit codes: 0 ready, 1 a step failed, 2 bad arguments, 5 an engine, image or
 package is unavailable, or setup may not install it.

@@ -5,18 +5,9 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readBackup } from '../../../src/operations/data/index.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
-import { imageOf } from '../../support/images.js';
+import { IMAGE_3_8, IMAGE_3_9 } from '../../support/images.js';
 import { isSoak } from '../../support/run/long-forms.js';
-import {
-  IMAGE,
-  SMALL_LOGS,
-  createZnode,
-  expectFailure,
-  readFrom,
-  status,
-  up,
-  useEnsembles,
-} from '../../support/scenario.js';
+import { SMALL_LOGS, createZnode, expectFailure, readFrom, status, up, useEnsembles } from '../../support/scenario.js';
 import { resultOf, startZkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -61,9 +52,9 @@ it('an ensemble goes from 3.9 to 3.8 only with --allow-downgrade, after a backup
     'snapCount=100',
     ...SMALL_LOGS,
   ];
-  const { cluster } = await up(name, '--image', IMAGE, ...settings);
+  const { cluster } = await up(name, '--image', IMAGE_3_9, ...settings);
   await createZnode(cluster, '/app', 'of 3.9');
-  const args = ['cluster', 'up', name, '--image', imageOf('3.8'), '--yes', '--timeout', '120s'];
+  const args = ['cluster', 'up', name, '--image', IMAGE_3_8, '--yes', '--timeout', '120s'];
   await expectFailure(args, { exitCode: 12, code: 'refused', messageParts: ['requires --allow-downgrade'] });
 
   const downgrade = startZkd([...args, '--allow-downgrade', '--json'], { cwd });

@@ -18,6 +18,7 @@ import {
   type ImageRegistry,
   type ServedImage,
 } from '../../support/machines/image-registry.js';
+import { BUILT_IMAGE } from '../../support/images.js';
 import { openTinyRegistry } from '../../support/machines/tiny-registry.js';
 import {
   docker,
@@ -123,7 +124,7 @@ it('Ctrl-C cancels a running pull and leaves nothing behind', async () => {
 
 it('an image that is derived from a built one is not used as the fallback', { tags: ['apt'] }, async () => {
   const derived = `zkdtest/derived-${process.pid}:3.9`;
-  const container = await docker('create', IMAGE);
+  const container = await docker('create', BUILT_IMAGE);
   onTestFinished(async () => {
     await docker('rm', '--volumes', container);
     await docker('rmi', derived);
@@ -134,5 +135,5 @@ it('an image that is derived from a built one is not used as the fallback', { ta
   const built = { repositories: ['zkd/zookeeper'], versionLabel: 'zkd.zookeeper.version' };
   const labelled = await engine.listImages({ [built.versionLabel]: true });
   expect(labelled.flatMap(({ references }) => references)).toContain(derived);
-  expect(await findBuiltImage(engine, built)).toMatchObject({ reference: IMAGE });
+  expect(await findBuiltImage(engine, built)).toMatchObject({ reference: BUILT_IMAGE });
 });

@@ -6,6 +6,7 @@
 // @module-tag curator
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
+import { imageVersion } from '../../../src/cluster/model/image-version.js';
 import { IMAGE_3_8 } from '../../support/images.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { killUp, nth } from '../../support/scenarios/killed-up.js';
@@ -68,7 +69,7 @@ async function expectIntact(revision: number): Promise<void> {
   expect(seen).toEqual(Array(3).fill(`running unless-stopped ${(80 + 256) * 1024 ** 2}`));
 }
 
-it('upgrades from 3.8 to 3.9 with a new heap and setting, and loses no acknowledged write although zkd is killed', async () => {
+it('upgrades from 3.8 with a new heap and setting, and loses no acknowledged write although zkd is killed', async () => {
   const digest = ['--set', 'DigestAuthenticationProvider.digestAlg=SHA-256'];
   const small = ['--heap', '64m', '--tick-time', '500ms', ...digest, ...SMALL_LOGS];
   ({ cluster } = await up(name, '--client-port', 'auto', '--image', IMAGE_3_8, ...small));
@@ -80,7 +81,7 @@ it('upgrades from 3.8 to 3.9 with a new heap and setting, and loses no acknowled
   const rejected = await expectFailure(['cluster', 'up', name, ...desired], {
     exitCode: 2,
     code: 'usage',
-    messageParts: [/an upgrade from ZooKeeper 3\.8\.\d+ to 3\.9\.\d+/, 'requires confirmation'],
+    messageParts: [/an upgrade from ZooKeeper 3\.8\.\d+ to 3\.(9|\d\d)\.\d+/, 'requires confirmation'],
   });
   expect(rejected.suggestions).toEqual(['Run the same command with --yes']);
 
@@ -95,7 +96,8 @@ it('upgrades from 3.8 to 3.9 with a new heap and setting, and loses no acknowled
   await writer.end();
 
   expect(finished.cluster?.connect).toBe(cluster.connect);
-  expect(finished.cluster?.members.map(({ version }) => version?.slice(0, 3))).toEqual(['3.9', '3.9', '3.9']);
+  const release = imageVersion(await ensembles.engine.findImage(IMAGE));
+  expect(finished.cluster?.members.map(({ version }) => version)).toEqual([release, release, release]);
   expect(await identities()).toEqual(before);
   expect(await docker('exec', containers[1] ?? '', 'cat', '/conf/zoo.cfg')).toContain('snapCount=5000');
   const credential = await docker('exec', containers[1] ?? '', 'cat', '/conf/zkd-super');

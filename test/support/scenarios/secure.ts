@@ -17,7 +17,7 @@ import { withoutConnectionEvent } from '../clients/zkcli-output.js';
 import { until, useWriters, type Writer } from '../clients/curator-writer.js';
 import { KAZOO, openKazoo, ZK_CLI } from '../clients/external-clients.js';
 import { failureOf } from '../failure-of.js';
-import { IMAGE_3_8 } from '../images.js';
+import { IMAGE_3_8, IMAGE_3_9 } from '../images.js';
 import { SMALL_LOGS, WITHOUT_SYNC, docker, run, status, succeed, type Cluster, up, useEnsembles } from '../scenario.js';
 import { zkd } from '../zkd.js';
 import { codeBlocksOf, readManual } from './manual-section.js';
@@ -28,6 +28,8 @@ export function testSecuring(image: string, size: 1 | 3): void {
   const ensembles = useEnsembles();
   const writers = useWriters(ensembles);
   const consent = size === 1 ? ['--yes'] : [];
+  // ZooKeeper 3.10 cannot be converted, so the last step of the conversion upgrades to it.
+  const initialImage = image === IMAGE_3_8 ? image : IMAGE_3_9;
   let name: string;
   let cluster: Cluster;
   let folder: string;
@@ -57,7 +59,16 @@ export function testSecuring(image: string, size: 1 | 3): void {
     folder = await mkdtemp(join(tmpdir(), 'zkd-secure-'));
     ensembles.defer(() => rm(folder, { recursive: true }));
     const shape = size === 1 ? ['--size', '1', '--growable'] : [];
-    const settings = ['--image', image, '--client-port', 'auto', '--heap', '96m', ...WITHOUT_SYNC, ...SMALL_LOGS];
+    const settings = [
+      '--image',
+      initialImage,
+      '--client-port',
+      'auto',
+      '--heap',
+      '96m',
+      ...WITHOUT_SYNC,
+      ...SMALL_LOGS,
+    ];
     ({ cluster } = await up(name, ...shape, ...settings));
   });
 
@@ -88,7 +99,7 @@ export function testSecuring(image: string, size: 1 | 3): void {
   );
 
   it('users keep writing while the plain ports close', async () => {
-    await up(name, '--secure', '--yes');
+    await up(name, '--secure', '--image', image, '--yes');
     await writesMore(secureWriter);
     await secureWriter.end();
     expect(await status(name)).toMatchObject({ healthy: true, cluster: { security: 'secure' }, warnings: [] });
