@@ -110,7 +110,10 @@ type RegistryReason = 'network-not-chosen' | 'not-registered' | 'superseded';
 type DeliveryReason = 'failed-with-file' | 'gone' | 'no-agent' | 'unfinished-rollout' | 'unknown-user' | 'unwell';
 /** A command has stopped, because it may no longer hold the lease for its changes. */
 type LeaseReason = 'lease-lost';
+/** Why a compose project cannot be read or changed. */
+type ProjectReason = 'compose-failed' | 'compose-missing' | 'compose-too-old' | 'resource-differs';
 type ModuleReason =
+  | ProjectReason
   | LeaseReason
   | EnsembleReason
   | BalancerReason

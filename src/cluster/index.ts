@@ -102,7 +102,7 @@ export { formatHostFile, withAbsoluteHostPaths } from './model/host-files.js';
 export { DEFAULT_KEPT_SNAPSHOTS } from './member/zoo-cfg.js';
 export { toZooCfgSettings, type ZooCfgSettings } from './model/zoo-cfg-settings.js';
 export { adaptCommand } from './actions/exec-command.js';
-export { readSpecFile, type SpecFile } from './model/spec-file.js';
+export { listSpecKeys, readSpecFields, readSpecFile, type SpecFile } from './model/spec-file.js';
 export { startMembers } from './actions/lifecycle/start.js';
 export {
   checkStatus,

@@ -4,6 +4,9 @@ import type { Labels } from './engine.js';
 export const COMPOSE_LABEL = {
   project: 'com.docker.compose.project',
   service: 'com.docker.compose.service',
+  number: 'com.docker.compose.container-number',
+  hash: 'com.docker.compose.config-hash',
+  network: 'com.docker.compose.network',
   volume: 'com.docker.compose.volume',
   files: 'com.docker.compose.project.config_files',
   workingFolder: 'com.docker.compose.project.working_dir',

@@ -98,7 +98,7 @@ function readDocument(file: ParsedFile): SpecFile {
   if (fields === null || fields === undefined)
     throw invalidFileError(source, ['line 1: the file has no settings; write {} to use the defaults']);
   const problems: { readonly line: number; readonly message: string }[] = [];
-  const spec = readFields(fields, (path, message) => void problems.push({ line: findLine(file, path), message }));
+  const spec = readSpecFields(fields, (path, message) => void problems.push({ line: findLine(file, path), message }));
   if (problems.length === 0) return spec;
   const sorted = problems.sort((a, b) => a.line - b.line).map(({ line, message }) => `line ${line}: ${message}`);
   throw invalidFileError(source, sorted, content);
@@ -140,9 +140,13 @@ function composeFileError(source: string): ZkdError {
   });
 }
 
+/** The keys that a specification can have. */
+export const listSpecKeys = (): string[] => ['name', ...SETTING_KEYS.map(fileKeyOf)];
+
 type ReportProblem = (path: readonly string[], message: string) => void;
 
-function readFields(fields: unknown, report: ReportProblem): SpecFile {
+/** Reads the fields of a specification, whose scalar values are text. */
+export function readSpecFields(fields: unknown, report: ReportProblem): SpecFile {
   const keys = new Map(SETTING_KEYS.map((key) => [fileKeyOf(key), key]));
   const settings: Record<string, unknown> = {};
   let name: string | undefined;

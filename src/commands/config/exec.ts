@@ -4,7 +4,7 @@ import { type ChildResult } from '../../cli/child-report.js';
 import { childFlags } from '../../cli/flags/common/child.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
-import { parseSignal } from '../../cli/flags/sessions/hold.js';
+import { parseSignal } from '../../runtime/process/signal-number.js';
 import { settleFlag } from '../../cli/flags/common/settle.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { DisposableAbortController } from '../../runtime/async/disposable-abort-controller.js';

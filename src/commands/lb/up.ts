@@ -3,16 +3,18 @@ import { custom, string } from '@oclif/core/flags';
 import {
   DEFAULT_IMAGE,
   expiryWarning,
+  explicitBalancerSettings,
   parseContainerName,
   parseNetwork,
   parsePublication,
   planBalancer,
+  readCertificate,
   type UpOptions,
   type UpPreview,
   type UpResult,
 } from '../../services/balancer/index.js';
 import { noAgentFlag } from '../../cli/flags/services/agent.js';
-import { balancerFlags, explicitBalancerSettings, readCertificate } from '../../cli/flags/services/balancer.js';
+import { balancerFlags } from '../../cli/flags/services/balancer.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { rootFlag } from '../../cli/flags/services/registry.js';

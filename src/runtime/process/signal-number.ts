@@ -1,5 +1,6 @@
-/** Converts the name of a signal to its number. Pure. */
+/** Parses the name of a signal, and converts it to its number. Pure. */
 import { constants } from 'node:os';
+import { ZkdError } from '../../errors.js';
 
 /** The number of Docker's first real-time signal. */
 const FIRST_REALTIME_SIGNAL = 34;
@@ -15,4 +16,11 @@ export function signalNumber(signal: string): number {
   if (realtime) return FIRST_REALTIME_SIGNAL + Number(realtime[1] ?? 0);
   const numbers: Readonly<Record<string, number | undefined>> = constants.signals;
   return numbers[`SIG${name}`] ?? Number.NaN;
+}
+
+/** Parses a signal name, with or without its prefix: `USR1` or `SIGUSR1`. */
+export function parseSignal(input: string): NodeJS.Signals {
+  const name = `SIG${input.toUpperCase().replace(/^SIG/, '')}`;
+  if (name in constants.signals) return name as NodeJS.Signals;
+  throw new ZkdError('usage', `Signal ${JSON.stringify(input)} is unknown: use a name such as HUP or USR1`);
 }

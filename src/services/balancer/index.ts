@@ -30,3 +30,11 @@ export { runAgentWithBalancers } from './agent.js';
 export { readServerState, selectFailing, type ServerState } from './server-state.js';
 export { chooseBalancer, type RemovalScope, type SparedBalancer } from './choose-removal.js';
 export { selectFollowers } from './followers.js';
+export {
+  explicitBalancerSettings,
+  parseHold,
+  parsePemPath,
+  parseSlots,
+  readCertificate,
+  readCustomLines,
+} from './read-settings.js';

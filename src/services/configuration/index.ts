@@ -32,6 +32,7 @@ export { findLastingId, SealedFile } from './delivery/sealed-file.js';
 export { passOnSharedFiles, rejectContestedFiles, takeBackSharedFiles } from './delivery/shared-files.js';
 export { readStoredDeliveries } from './delivery/stored-deliveries.js';
 export { failedRollbackOf, type FailedDeliveryRollback } from './delivery/rollback.js';
+export { parseStartFile } from './delivery/parse-start-file.js';
 export { findNamedTargets } from './delivery/named-targets.js';
 export { parseFilePath, parseTarget, type NamedTarget, type TargetSelector } from './delivery/delivery-targets.js';
 export {

@@ -50,6 +50,7 @@ export {
   HEALTH_POLICIES,
   labelledService,
   mayBelongToService,
+  namedServices,
   NO_PORT,
   PAYLOADS,
   SERVICE_LABEL,

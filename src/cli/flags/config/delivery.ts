@@ -12,7 +12,7 @@ import {
   type TargetSelector,
 } from '../../../services/configuration/index.js';
 import { invalidValue, ZkdError } from '../../../errors.js';
-import { parseSignal } from '../sessions/hold.js';
+import { parseSignal } from '../../../runtime/process/signal-number.js';
 import { parseMode } from './out-file.js';
 import { repeatedValues } from '../common/repeated.js';
 import { durationFlag } from '../common/duration.js';

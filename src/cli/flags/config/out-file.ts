@@ -10,7 +10,7 @@ import {
 } from '../../../services/configuration/index.js';
 import { invalidValue, ZkdError } from '../../../errors.js';
 import { advanced } from '../common/help-group.js';
-import { parseSignal } from '../sessions/hold.js';
+import { parseSignal } from '../../../runtime/process/signal-number.js';
 import { hookTimeoutFlag } from '../common/unattended.js';
 
 export const outFileFlags = {

@@ -1,18 +1,17 @@
 /** The flags with which `containers run` gives a container its configuration before it starts. */
 import { custom } from '@oclif/core/flags';
-import { invalidValue, ZkdError } from '../../../errors.js';
+import { ZkdError } from '../../../errors.js';
 import { declareSelf, readDeclaration } from '../../../servers/sessions/index.js';
 import {
   CONFIGURATION_ROOT,
-  parseFilePath,
-  parseKey,
+  parseStartFile,
   type StartFilesRequest,
   type StartFile,
 } from '../../../services/configuration/index.js';
 import { repeatedValues } from '../common/repeated.js';
 import { CONFIGURATION_ROOT_VARIABLE, parseConfigurationRoot } from '../config/configuration.js';
 import { afterSignal } from '../config/delivery.js';
-import { parseSignal } from '../sessions/hold.js';
+import { parseSignal } from '../../../runtime/process/signal-number.js';
 
 export const configFlag = {
   config: custom<StartFile>({
@@ -36,12 +35,6 @@ export interface StartFileFlagValues {
   readonly 'reload-signal'?: NodeJS.Signals;
   readonly root: string;
   readonly timeout: number;
-}
-
-function parseStartFile(input: string): StartFile {
-  const index = input.indexOf(':/');
-  if (index < 1) throw invalidValue('Configuration', input, 'PREFIX:PATH, such as shop:/etc/shop.json');
-  return { prefix: parseKey(input.slice(0, index)), path: parseFilePath(input.slice(index + 1)) };
 }
 
 /** Returns undefined without `--config`. The keys are below the same root as for the `config` commands. */

@@ -1,7 +1,7 @@
 /** Flags of commands that wait for a lock or for leadership, and hold it. */
-import { constants } from 'node:os';
 import { boolean, custom, option } from '@oclif/core/flags';
 import { ZkdError } from '../../../errors.js';
+import { parseSignal } from '../../../runtime/process/signal-number.js';
 import { parseWholeNumber } from '../../../runtime/text/quantities.js';
 import type { ContenderKind, LockRequest } from '../../../services/recipes/index.js';
 import { DEFAULT_TIMEOUT, sessionTimeoutFlag } from '../target/session.js';
@@ -87,11 +87,4 @@ export function lockRequestOf(path: string, flags: LockFlagValues): LockRequest 
 function contenderOf({ mode, permits }: LockFlagValues): ContenderKind {
   if (permits !== undefined) return { kind: 'semaphore', permits };
   return { kind: mode ?? 'mutex' };
-}
-
-/** Parses a signal name, with or without its prefix: `USR1` or `SIGUSR1`. */
-export function parseSignal(input: string): NodeJS.Signals {
-  const name = `SIG${input.toUpperCase().replace(/^SIG/, '')}`;
-  if (name in constants.signals) return name as NodeJS.Signals;
-  throw new ZkdError('usage', `Signal ${JSON.stringify(input)} is unknown: use a name such as HUP or USR1`);
 }

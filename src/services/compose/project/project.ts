@@ -18,6 +18,18 @@ export interface Project {
   readonly cluster: SpecFile | undefined;
   /** The absolute path in `x-zkd.config`. */
   readonly configFile: string | undefined;
+  /** The networks and volumes that compose creates for the active services. */
+  readonly resources?: readonly ProjectResource[];
+}
+
+export interface ProjectResource {
+  readonly kind: 'network' | 'volume';
+  /** Its key in the file. */
+  readonly key: string;
+  /** The engine's name. */
+  readonly name: string;
+  /** The hash of the definition, which compose stores in a label. */
+  readonly hash: string;
 }
 
 export interface ProjectService {
@@ -29,6 +41,8 @@ export interface ProjectService {
   readonly dependencies: readonly Dependency[];
   /** The hash of the definition, which compose stores in a label of each container. */
   readonly hash: string;
+  /** Set if it uses the namespaces or volumes of other containers, whose ids are then a part of the stored hash. */
+  readonly sharing?: Sharing;
   readonly labels: Labels;
   /** The names that the file registers. The image's labels can add others. */
   readonly registeredNames: readonly string[];
@@ -47,6 +61,12 @@ export interface ProjectService {
   readonly reloadSignal: string | undefined;
   /** The settings in `x-zkd.balancer`. */
   readonly balancer: Pick<UpRequest, 'explicit' | 'certificate'> | undefined;
+}
+
+export interface Sharing {
+  readonly services: readonly ProjectService[];
+  /** Returns the hash that a container gets, given the id of the first container of each of these services. */
+  readonly hashWith: (containerIds: ReadonlyMap<string, string>) => string;
 }
 
 export interface Dependency {

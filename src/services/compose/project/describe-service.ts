@@ -1,0 +1,87 @@
+/** Describes a service of compose's model in zkd's terms. Pure. */
+import { namedServices } from '../../registry/index.js';
+import { hashSharingService, listSharedServices } from './hashes.js';
+import type { Model, MountModel, ServiceModel } from './model.js';
+import type { Dependency, ProjectService, ServiceMount, Sharing } from './project.js';
+import type { ServiceExtension } from './read-extensions.js';
+
+const UNITS_MS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
+
+export function describeService(
+  name: string,
+  service: ServiceModel,
+  model: Model,
+): Omit<ProjectService, keyof ServiceExtension | 'hash'> {
+  const image = service.image ?? `${model.name}-${name}`;
+  const labels = service.labels ?? {};
+  const variables = Object.entries(service.environment ?? {}).map(([key, value]) => [key, value ?? ''] as const);
+  return {
+    name,
+    image,
+    isBuilt: service.build !== undefined,
+    replicas: service.scale ?? service.deploy?.replicas ?? 1,
+    dependencies: listDependencies(service),
+    labels,
+    registeredNames: namedServices({ image, labels, env: Object.fromEntries(variables), exposedPorts: [] }),
+    containerName: service.container_name,
+    hasFixedPort: hasFixedPort(service),
+    mounts: (service.volumes ?? []).map((mount) => describeMount(mount, model)),
+    networks: Object.keys(service.networks ?? {}).map((key) => model.networks?.[key]?.name ?? key),
+    stopTimeoutMs: service.stop_grace_period === undefined ? undefined : parseGoDuration(service.stop_grace_period),
+  };
+}
+
+/** `earlier` has the services that this one depends on. */
+export function describeSharing(service: ServiceModel, earlier: readonly ProjectService[]): Sharing | undefined {
+  const names = listSharedServices(service);
+  if (names.length === 0 && service.volumes_from === undefined) return undefined;
+  return {
+    services: earlier.filter(({ name }) => names.includes(name)),
+    hashWith: (containerIds) => hashSharingService(service, containerIds),
+  };
+}
+
+/** Lists the services of a model, each after those that it depends on. */
+export function sortServices({ services = {} }: Model): [string, ServiceModel][] {
+  const visited = new Set<string>();
+  const sorted: [string, ServiceModel][] = [];
+  const visit = (name: string): void => {
+    const service = services[name];
+    if (service === undefined || visited.has(name)) return;
+    visited.add(name);
+    for (const dependency of Object.keys(service.depends_on ?? {})) visit(dependency);
+    sorted.push([name, service]);
+  };
+  for (const name of Object.keys(services)) visit(name);
+  return sorted;
+}
+
+function listDependencies({ depends_on: dependencies = {} }: ServiceModel): Dependency[] {
+  return Object.entries(dependencies).map(([service, { condition, required, restart }]) => ({
+    service,
+    condition,
+    isRequired: required !== false,
+    restarts: restart === true,
+  }));
+}
+
+/** For a range of ports, the engine chooses a free one. A service on the host's network binds its ports itself. */
+function hasFixedPort({ ports = [], networks = {}, network_mode: mode }: ServiceModel): boolean {
+  const isPublished = ports.some(({ published = '' }) => /^[1-9]\d*$/.test(String(published)));
+  const hasAddress = Object.values(networks).some((network) => network?.ipv4_address ?? network?.ipv6_address);
+  return isPublished || hasAddress || mode === 'host';
+}
+
+function describeMount(
+  { type, source, target, read_only: isReadOnly = false }: MountModel,
+  model: Model,
+): ServiceMount {
+  const volume = type === 'volume' && source !== undefined ? model.volumes?.[source] : undefined;
+  return { type, source: volume?.name ?? source, target, isReadOnly };
+}
+
+/** Parses a duration such as `1m30s`. Unlike zkd's own durations, it can be 0. Units below a millisecond count as 0. */
+function parseGoDuration(text: string): number {
+  const parts = text.matchAll(/(?<![\d.])([\d.]+)([^\d.]+)/g);
+  return parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (UNITS_MS[unit] ?? 0), 0);
+}
