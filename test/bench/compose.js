@@ -16,7 +16,7 @@ const KINDS = ['conf', 'data', 'datalog'];
  * Returns the command line of a working docker compose, from bin/setup or from the machine. Throws if there is none.
  */
 function findCompose() {
-  const installed = join(SETUP_CACHE, 'compose/docker-compose');
+  const installed = join(SETUP_CACHE, 'docker-compose/bin/docker-compose');
   const candidates = [[installed], ['docker', 'compose'], ['docker-compose']];
   const found = candidates.find(([file, ...baseArgs]) => spawnSync(file, [...baseArgs, 'version']).status === 0);
   if (!found) throw new Error('there is no docker compose to measure against: bin/setup --with-tests brings one');

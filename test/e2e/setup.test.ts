@@ -52,7 +52,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         'kazoo',
         'kerberos',
         'podman',
-        'compose',
+        'docker-compose',
         'actionlint',
         'python',
         'kubernetes',
@@ -364,19 +364,21 @@ describe('bin/setup', { tags: ['root'] }, () => {
       expect(await readFile(join(cache, 'solr/bin/java'), 'utf8')).toBe('java');
     });
 
-    it('uses the docker compose that the machine has', async () => {
-      const cache = await cacheWithout('compose');
+    it("installs Compose's own release if micromamba is missing", async () => {
+      const cache = await cacheWithout('docker-compose');
       await failInstallers();
-      await sandbox.shim('docker', 'echo "the plugin got $*"');
-      expect(await sandbox.setup(['--with-tests'], { ...machineEngine, ZKD_CACHE_DIR: cache })).toMatchObject({
-        exitCode: 0,
+      await rm(join(sandbox.folder, 'shims/micromamba'), { force: true });
+      onTestFinished(async () => {
+        await rm(join(sandbox.folder, 'shims/curl'));
+        await sandbox.calls();
       });
-      expect(
-        (await execa(join(cache, 'compose/docker-compose'), ['up'], { env: { PATH: join(sandbox.folder, 'shims') } }))
-          .stdout,
-      ).toBe('the plugin got compose up');
-      await rm(join(sandbox.folder, 'shims/docker'));
-      expect((await sandbox.calls()).filter((call) => !call.startsWith('docker '))).toEqual([]);
+      const checksum = createHash('sha256').update('compose').digest('hex');
+      const answer = `case "$3" in *.sha256) echo "${checksum} *docker-compose" ;; *) printf compose ;; esac >"$2"`;
+      await sandbox.shim('curl', `while [ "$1" != --output ]; do shift; done; ${answer}`);
+      const PATH = await sandbox.pathWithout(['micromamba']);
+      const result = await sandbox.setup(['--with-tests'], { ...machineEngine, ZKD_CACHE_DIR: cache, PATH });
+      expect(result).toMatchObject({ exitCode: 0, stderr: '' });
+      expect(await readFile(join(cache, 'docker-compose/bin/docker-compose'), 'utf8')).toBe('compose');
     });
 
     it('pulls the image of ZKD_TEST_IMAGE, and fails if that does not exist', async () => {
@@ -513,7 +515,7 @@ it(
     expect(stdout).toMatch(/^packages +missing.* zsh/m);
     expect(stdout, 'a download that only root can use').not.toMatch(/^kubernetes /m);
     expect(stdout).toMatch(/^node +left out: curl is not installed$/m);
-    expect(await readdir(join(sandbox.folder, '.cache/zkd-setup'))).toContain('compose');
+    expect(await readdir(join(sandbox.folder, '.cache/zkd-setup'))).toContain('docker-compose');
   },
 );
 

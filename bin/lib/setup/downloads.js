@@ -71,16 +71,17 @@ async function unpack(runner, archive, { folder, stripComponents }) {
 /**
  * Downloads a single program, verifies its checksum, and installs it into `folder`.
  * @param {Runner} runner
- * @param {{ url: string, folder: string }} options The checksum is at the same address, with the suffix `.sha256`.
+ * @param {{ url: string, folder: string, installedName?: string }} options The checksum is the first word of the file
+ *   at the same address with the suffix `.sha256`.
  */
-export async function installProgram(runner, { url, folder }) {
+export async function installProgram(runner, { url, folder, installedName = basename(url) }) {
   const name = basename(url);
-  const checksum = readFileSync(await download(runner, `${url}.sha256`), 'utf8').trim();
+  const [checksum] = readFileSync(await download(runner, `${url}.sha256`), 'utf8').split(/\s/);
   const program = await download(runner, url);
   if (checksumOf(program) !== checksum) throw new Error(`${name} does not have the checksum that ${name}.sha256 lists`);
   mkdirSync(folder, { recursive: true });
-  copyFileSync(program, join(folder, name));
-  chmodSync(join(folder, name), 0o755);
+  copyFileSync(program, join(folder, installedName));
+  chmodSync(join(folder, installedName), 0o755);
   rmSync(program);
 }
 

@@ -7,6 +7,7 @@ import { checkEngineAvailable, findStoppedEngine } from './engine-advice.js';
 import { exportEngine, findEngine } from './engine-state.js';
 import { provideImages, pullTestImage } from './images.js';
 import { provideKubernetes } from './kubernetes.js';
+import { provideCompose } from './compose.js';
 import { acquireLock } from './lock.js';
 import { addSystemFoldersToPath, CACHE } from './machine.js';
 import { provideTestedReleases } from './node-releases.js';
@@ -19,7 +20,6 @@ import { provideActionlint, provideTraefik } from './released-programs.js';
 import { provideSolr } from './solr.js';
 import { removeOldFolders, runSteps, stopProgramsOnSignal } from './steps.js';
 import {
-  provideCompose,
   provideCurator,
   provideDockerCli,
   provideGo,

@@ -1,20 +1,10 @@
 // The clients and tools that tests use. Their Debian packages are unpacked, not installed, because of their many
 // dependencies.
 import { createHash } from 'node:crypto';
-import {
-  chmodSync,
-  copyFileSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { requireDebianArchive, runDebianTask, unpackPackages } from './debian.js';
-import { CACHE, hasProgram, isDebian, isRoot, outputOf } from './machine.js';
+import { CACHE, hasProgram, isDebian, isRoot } from './machine.js';
 import { report, SetupError, UNAVAILABLE } from './output.js';
 import { readStamp, writeStamp } from './stamp.js';
 
@@ -214,38 +204,4 @@ export async function provideDockerCli(runner) {
   }
   await runDebianTask(runner, 'install_docker_cli', runner.workFolder);
   report('docker', 'put the docker CLI into /usr/local/bin');
-}
-
-/**
- * Puts docker compose into the cache: a script that starts the machine's own, or else Debian's binary.
- * @param {Runner} runner
- */
-export async function provideCompose(runner) {
-  const folder = join(CACHE, 'compose');
-  const program = join(folder, 'docker-compose');
-  if (outputOf(program, ['version']) !== undefined) {
-    report('compose', `docker compose is in ${folder}`);
-    return;
-  }
-  mkdirSync(folder, { recursive: true });
-  const partial = `${program}.new`;
-  const installed = findInstalledCompose();
-  if (installed) {
-    writeFileSync(partial, `#!/bin/sh\nexec ${installed} "$@"\n`);
-    report('compose', 'docker compose is there');
-  } else {
-    await requireDebianArchive(runner, 'download docker compose');
-    report('compose', `unpacking docker compose into ${folder}`);
-    const root = await unpackPackages(runner, 'trixie', ['docker-compose']);
-    copyFileSync(join(root, 'usr/libexec/docker/cli-plugins/docker-compose'), partial);
-  }
-  chmodSync(partial, 0o755);
-  renameSync(partial, program);
-}
-
-/** Returns the command that starts the machine's own docker compose, if it has one. */
-function findInstalledCompose() {
-  if (outputOf('docker', ['compose', 'version']) !== undefined) return 'docker compose';
-  if (outputOf('docker-compose', ['version']) !== undefined) return 'docker-compose';
-  return undefined;
 }

@@ -8,7 +8,7 @@ import { selectEngineUrl } from './engine-url.js';
 
 export { CACHE, DEFAULT_SOCKET, isRoot };
 
-export const COMPOSE = join(CACHE, 'compose/docker-compose');
+export const COMPOSE = join(CACHE, 'docker-compose/bin/docker-compose');
 export const ACTIONLINT = join(CACHE, 'actionlint/bin/actionlint');
 /** Solr's distribution, which includes the jars of a Kafka broker, and the JDK that runs both. */
 export const SOLR_DISTRIBUTION = join(CACHE, 'solr/libexec/apache-solr');
