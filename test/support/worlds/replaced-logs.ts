@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { vi } from 'vitest';
 import type { Engine } from '../../../src/engine/index.js';
 import { examineVolumes } from '../../../src/operations/doctor/examine/examine-volumes.js';
-import { createReport, type Report, type ServerFacts } from '../../../src/operations/doctor/index.js';
+import { createReport, type Facts, type Report, type ServerFacts } from '../../../src/operations/doctor/index.js';
 import { mapAdvice } from '../../../src/operations/doctor/report.js';
 import { readInventory } from '../../../src/zookeeper/files/inventory.js';
 import { formatLog } from '../../../src/zookeeper/files/transaction-log.js';
@@ -92,12 +92,14 @@ export class ReplacedLogsWorld {
   }
 
   /** Searches the volumes, and returns the doctor's report. */
-  async askDoctor(): Promise<Report<string>> {
+  async askDoctor(more: Partial<Facts> = {}): Promise<Report<string>> {
     const ids = Array.from({ length: this.members }, (_, index) => index + 1);
     const running = await Promise.all(ids.map((id) => this.#createServer(id)));
     const queryEngine = <T>(query: (engine: Engine) => Promise<T>): Promise<T> => query(this.engine);
     const servers = await examineVolumes(running, (host) => ({ host, port: 2181 }), { queryEngine });
-    return mapAdvice(createReport(factsWith({}, { servers, voters: this.members })), (fixes) => fixes.map(String));
+    return mapAdvice(createReport(factsWith({}, { servers, voters: this.members, ...more })), (fixes) =>
+      fixes.map(String),
+    );
   }
 
   async #createServer(id: number): Promise<ServerFacts> {

@@ -1,6 +1,6 @@
 /**
- * Reports that new containers have started without their transaction logs. Only the user can tell whose logs an unused
- * volume has, so every restore is a preview. Pure.
+ * Reports that new containers have started without their transaction logs. Unless a client's id identifies an unused
+ * volume, only the user can tell whose logs it has, so its restore is a preview. Pure.
  */
 import { posix } from 'node:path';
 import { ANY_APPLICATION, ANY_PAGE } from '../../../applications/index.js';
@@ -11,11 +11,21 @@ import { ROUNDING_MS, startedTogether, type UnusedFolder } from '../../data/inde
 import { formatTime } from '../checks/age.js';
 import type { Facts } from '../facts.js';
 import { fail, ranked, warn, type Finding } from '../finding.js';
+import type { FindingName } from '../ids.js';
 import { labelOf } from '../members.js';
+import { describeEvidence, findIdentifiedData, suggestRecovery } from '../project/check-earlier-data.js';
 import { findContinuedSnapshot, findLostLogs, type LostLogs } from '../replaced-logs.js';
 import type { ServerFacts } from '../server-facts.js';
 import { findDataStorage, findFreeSuffix } from '../storage.js';
 import { suggestNewVolume } from './storage.js';
+
+interface Recovery {
+  /** What the search of the unused volumes has found. */
+  readonly search: string;
+  readonly steps: readonly Suggestion[];
+  /** The findings whose steps are included. */
+  readonly explains: readonly FindingName[];
+}
 
 const SEARCH_AGAIN = 'Do not prune volumes. Run the doctor again, with ZKD_DEBUG=1 to see why the search has failed';
 
@@ -28,13 +38,31 @@ export function reportReplacedLogs(server: ServerFacts, facts: Facts): Finding |
   const rolling = `${fact}. Writes may be missing, unless each member was recreated while the others served`;
   const move = suggestNamedVolume(server, mountPoint, lost);
   if (lost.sync === 'likely') return ranked(warn(rolling, move), { movesData: true });
-  const previews = suggestPreviews(lost);
-  const lastStep = previews.length > 0 ? advice`Take this step last, because it ends this finding. ${move}` : move;
-  const search = describeSearch(lost);
+  const { search, steps, explains } = planRecovery(lost, move, facts);
   if (lost.sync === 'no-trace')
-    return ranked(warn(`${rolling}. ${search}`, ...previews, lastStep), { rank: 'log', movesData: true });
-  const finding = fail(`${fact}, and without any write after the last snapshot. ${search}`, ...previews, lastStep);
-  return ranked(finding, { explains: ['copies', 'lost-data'], movesData: true });
+    return ranked(warn(`${rolling}. ${search}`, ...steps), { rank: 'log', movesData: true });
+  const finding = fail(`${fact}, and without any write after the last snapshot. ${search}`, ...steps);
+  return ranked(finding, { explains: ['copies', 'lost-data', ...explains], movesData: true });
+}
+
+/** A restore with --lost-writes would keep the id that a client has written since, so identified data replaces it. */
+function planRecovery(lost: LostLogs, move: Suggestion, facts: Facts): Recovery {
+  const data = findIdentifiedData(facts);
+  if (!data) {
+    const previews = suggestPreviews(lost);
+    const lastStep = previews.length > 0 ? advice`Take this step last, because it ends this finding. ${move}` : move;
+    return { search: describeSearch(lost), steps: [...previews, lastStep], explains: [] };
+  }
+  // Other clients may have written to the logs of the containers in between.
+  const candidates = lost.candidates.filter(
+    (logs) => logs.writtenAtMs > data.logs.writtenAtMs && !wereUsedTogether(logs, data.logs),
+  );
+  const previews = suggestPreviews({ ...lost, candidates, isCutShort: false });
+  return {
+    search: `zkd has identified the earlier data: ${describeEvidence(data, facts)}`,
+    steps: suggestRecovery(data, facts, [...previews, move]),
+    explains: ['earlier-data'],
+  };
 }
 
 function describeSearch({ candidates, isCutShort }: LostLogs): string {

@@ -44,21 +44,29 @@ export function suggestWayBack(earlier: Candidate, { servers, voters }: Facts): 
   const layouts = new Set(members.map(({ data, logs }) => `${data.subfolder}:${logs.subfolder}`));
   if (!container || layouts.size > 1) return [];
   if (ids.size < servers.length || servers.filter(({ isVoter }) => isVoter).length < voters) return [];
-  const isOneProject = servers.every(
-    ({ runtime }) => runtime?.container?.compose?.project === container.compose?.project,
-  );
-  const compose = isOneProject ? container.compose : undefined;
+  const compose = findCommonProject(servers);
   const stop = compose ? composeCommand(compose, 'stop') : cmd`docker stop ${servers.map(labelOf)}`;
   const { applications } = earlier.visitor;
   const save = applications.has('Solr') ? 'If Solr has deleted a core, save the documents that it still returns. ' : '';
-  const pages = applicationsNamed(applications).map(({ page }) => manualPage(page));
-  const finish = `Before you start the applications, follow "Restore ZooKeeper" in ${formatList(pages)}, without its step 2`;
   return [
     advice`${save}Keep all volumes and the applications' files. Stop all clients and the servers: ${stop}`,
     advice`Copy that data to new volumes, which will not have the znodes written since: ${suggestCopy(earlier, members, container.image)}`,
     compose ? suggestComposeChange(compose, members) : suggestNewContainers(members),
-    compose ? advice`${finish}. Where it starts them, run: ${composeCommand(compose, 'start')}` : finish,
+    suggestStartingApplications(earlier, compose),
   ];
+}
+
+/** Returns the last step, which follows when the servers have the earlier data again. */
+export function suggestStartingApplications({ visitor }: Candidate, compose: ComposeService | undefined): Suggestion {
+  const pages = applicationsNamed(visitor.applications).map(({ page }) => manualPage(page));
+  const finish = `Before you start the applications, follow "Restore ZooKeeper" in ${formatList(pages)}, without its step 2`;
+  return compose ? advice`${finish}. Where it starts them, run: ${composeCommand(compose, 'start')}` : finish;
+}
+
+/** Returns the compose service of the first server, if all servers belong to its project. */
+export function findCommonProject(servers: readonly ServerFacts[]): ComposeService | undefined {
+  const [first, ...others] = servers.map(({ runtime }) => runtime?.container?.compose);
+  return others.every((other) => other?.project === first?.project) ? first : undefined;
 }
 
 function planMember(server: ServerFacts, earlier: Candidate, isAlone: boolean): Member | undefined {

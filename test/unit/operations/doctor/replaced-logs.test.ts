@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import type { Candidate } from '../../../../src/operations/doctor/project/tree-outline.js';
 import {
   CURRENT,
   ReplacedLogsWorld,
@@ -32,6 +33,47 @@ async function examine() {
   const previewed = cures.flatMap((step) => /znode restore .*--from-volume (\w{64})/.exec(step)?.[1] ?? []);
   return { ...conclusion, status, message, cures, previewed };
 }
+
+describe('the first logs, if they have what a client needs,', () => {
+  async function examineWithClue(isUnique: boolean) {
+    const times = { startedAtMs: startOf(0), writtenAtMs: startOf(0) + 30_000 };
+    const logs = { volume: volumeOf(0), subfolder: '/', newestLog: 1n, ...times };
+    const visitor = { topLevel: new Map([['/cluster', 0]]), applications: new Set(['Kafka']) };
+    const evidence = { reporter: 'the service kafka', subject: 'the Kafka cluster id', value: 'old-id', isUnique };
+    const data = { snapshots: logs, logs, timeMs: times.writtenAtMs, visitor, evidence } as unknown as Candidate;
+    const earlierData = { candidates: [data], unmatchedClues: [], isCutShort: false };
+    return world.askDoctor({ earlierData });
+  }
+
+  it.each([1, 3])('are restored without --lost-writes, and then moved, with %i members', async (size) => {
+    world.members = size;
+    for (let member = 1; member <= size; member++) await world.leaveLog(0, member);
+    const { conclusion, checks } = await examineWithClue(true);
+    expect(conclusion.causes).toEqual([expect.stringContaining('needs the Kafka cluster id old-id')]);
+    expect(conclusion.nextSteps).toEqual([
+      expect.stringContaining('stop it first'),
+      expect.stringMatching(`zkd znode restore / --from-volume ${volumeOf(0)}$`),
+      expect.stringContaining('-datalog:/datalog'),
+      expect.stringContaining('Before you start the applications'),
+    ]);
+    expect(checks.find(({ id }) => id === 'persistence')?.status).toBe('fail');
+    expect(JSON.stringify(checks)).not.toContain('--lost-writes');
+  });
+
+  it('are restored before the preview of later logs', async () => {
+    for (const generation of [0, 1]) await world.leaveLog(generation);
+    const { nextSteps } = (await examineWithClue(true)).conclusion;
+    expect(nextSteps.filter((step) => step.includes('znode restore'))).toEqual([
+      expect.stringMatching(`${volumeOf(0)}$`),
+      expect.stringMatching(`${volumeOf(1)} --lost-writes --dry-run$`),
+    ]);
+  });
+
+  it('stay a candidate if other projects can have the same name', async () => {
+    await world.leaveLog(0);
+    expect((await examineWithClue(false)).conclusion.nextSteps[0]).toMatch(/--lost-writes --dry-run$/);
+  });
+});
 
 describe('a server that has started without its logs', () => {
   it('fails the check with the time of that start, although the old volume is gone', async () => {
