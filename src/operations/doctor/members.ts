@@ -75,6 +75,10 @@ export function findActualId(server: ServerFacts): number | undefined {
   return entry ? parseLineFields(entry.text)?.memberId : setupOf(server)?.myId;
 }
 
+/** Returns the lines of other members that have the host 0.0.0.0, at which the server reaches only itself. */
+export const listWildcardPeers = (server: ServerFacts): MemberLine[] =>
+  readMemberLines(server).filter(({ id, host }) => host === '0.0.0.0' && id !== findActualId(server));
+
 /** Returns whether the host in a server.N line stands for this server. */
 export function isHostOf({ name, runtime }: ServerFacts, host: string): boolean {
   if (isLoopback(host)) return false;
@@ -107,11 +111,9 @@ export function toListingServer(server: ServerFacts): ListingServer {
 export const findMember = ({ servers }: Facts, id: number): ServerFacts | undefined =>
   servers.find((server) => (findExpectedId(server) ?? findActualId(server)) === id);
 
-/** Returns whether all members commit writes, each under an id of its own. */
+/** Returns whether zkd has read the id of every member, and all of them differ. */
 export function hasDistinctIds({ servers, voters }: Facts): boolean {
-  const ids = new Set(
-    servers.filter(({ hasCommitted }) => hasCommitted).flatMap((server) => findActualId(server) ?? []),
-  );
+  const ids = new Set(servers.flatMap((server) => findActualId(server) ?? []));
   return ids.size === servers.length && ids.size >= voters;
 }
 

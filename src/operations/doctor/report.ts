@@ -1,6 +1,6 @@
 /** Builds the doctor's report: the conclusion, and the checks without the advice for explained symptoms. Pure. */
 import { formatList, pluralize } from '../../runtime/text/plural.js';
-import { advice, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
+import { advice, cmd, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { findOutageCauses } from './causes/outage.js';
 import { SAVE_LOGS } from './checks/ensemble.js';
 import { adaptFixes } from './conclusion/all-servers.js';
@@ -27,7 +27,7 @@ export interface CheckResult<Text = Suggestion> extends CheckOutcome<Text> {
 export interface Report<Text = Suggestion> {
   readonly conclusion: Conclusion<Text>;
   readonly checks: readonly CheckResult<Text>[];
-  /** What was left out of saved logs, where to read on, and where earlier data may be. */
+  /** What was left out of saved logs, where to read on, where earlier data may be, and what else to inspect. */
   readonly notes: readonly Text[];
   /** During an outage, the ids of the checks that have found more than explained symptoms and hygiene. */
   readonly urgentChecks: readonly string[] | undefined;
@@ -50,7 +50,7 @@ export function createReport(facts: Facts | undefined, logs = NO_LOGS): Report {
   const pointers = [
     facts && noteEarlierData(facts),
     facts && describeLastOutage(logs),
-    conclusion.state === 'healthy' ? undefined : suggestTrace(logs),
+    conclusion.state === 'healthy' ? facts && suggestInspectingZnodes(facts) : suggestTrace(logs),
   ];
   const report = {
     conclusion,
@@ -72,6 +72,14 @@ export function mapAdvice<Text>(report: Report, map: (fixes: readonly Suggestion
     notes: map(report.notes),
     checks: report.checks.map((check) => ({ ...check, cures: map(check.cures) })),
   };
+}
+
+/** A deleted tree and a lock that is never released stop applications while all servers are healthy. */
+function suggestInspectingZnodes({ servers }: Facts): Suggestion {
+  const locks = advice`To see who holds a lock, run "${cmd`zkd lock ls`}".`;
+  // zkd cannot read the transaction logs of ClickHouse Keeper.
+  if (servers.some(({ isKeeper }) => isKeeper)) return locks;
+  return advice`To see who has deleted znodes, run "${cmd`zkd znode history / --recursive --since 1h`}". ${locks}`;
 }
 
 /** Names all services that fail, because the causes have room for only a few. */

@@ -22,6 +22,7 @@ import {
   explainSuspension,
   suggestStartUnlessRecreated,
 } from './container.js';
+import { explainCopiedList } from './copied-list.js';
 import { explainFailedLogin, explainUnreachableMachine, warnAboutReturn } from './machines.js';
 import { listContainerObstacles, listObstacles, suggestOwnership } from './obstacles.js';
 import { hasNoProcess, reportStoppedProcess } from './stopped-process.js';
@@ -37,9 +38,7 @@ export function findOutageCauses(facts: Facts): Finding[] {
   if (facts.portDenial || facts.servers.every(isAvailable)) return [];
   return listInStartOrder(facts).flatMap((server) => {
     // A server that works can still keep another one out.
-    const finding = isAvailable(server)
-      ? report(explainConfiguration(server, facts), FACT)
-      : explainServer(server, facts);
+    const finding = isAvailable(server) ? reportConfiguration(server, facts) : explainServer(server, facts);
     if (!finding) return [];
     // The fixes of `cluster status` take the other members into account.
     const fixes = facts.statusFixes.length > 0 ? facts.statusFixes : finding.cures;
@@ -59,7 +58,7 @@ function explainServer(server: ServerFacts, facts: Facts): Finding {
     report(explainWrongFolder(server), FACT) ??
     report(explainUnreachablePort(server), FACT) ??
     report(explainMovedAddresses(server, facts), { ...FACT, namesServers: true }) ??
-    report(explainConfiguration(server, facts), FACT) ??
+    reportConfiguration(server, facts) ??
     report(explainPodOutage(server, facts), FACT) ??
     report(explainFatalFault(server, facts), LOGGED) ??
     reportStoppedProcess(server, facts) ??
@@ -68,6 +67,10 @@ function explainServer(server: ServerFacts, facts: Facts): Finding {
     describeSymptom(server, facts)
   );
 }
+
+const reportConfiguration = (server: ServerFacts, facts: Facts): Finding | undefined =>
+  report(explainCopiedList(server, facts), { ...FACT, namesServers: true }) ??
+  report(explainConfiguration(server, facts), FACT);
 
 /** A fault in the log is still named, because a new ensemble may fail at its first start. */
 function explainEmptyServer(server: ServerFacts, facts: Facts): Explanation | undefined {

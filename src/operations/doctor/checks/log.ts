@@ -23,12 +23,12 @@ import {
   type Finding,
 } from '../finding.js';
 import { appliesVariables } from '../suggest-change.js';
-import { findActualId, hasDistinctIds, readMemberLines } from '../members.js';
 import { mergeGroups } from '../message-groups.js';
 import type { ServerFacts } from '../server-facts.js';
 import { asLogged, relativeTo, type TimeFormat } from './age.js';
 import { evaluateGroups } from './log-groups.js';
 import { excuseRestarts, explainTimeouts, isOver, relateToPeer, weighLogFinding } from './log-significance.js';
+import { dialsItself, explainOwnId } from './own-id.js';
 import { IMAGES } from '../../../servers/images/index.js';
 import { imageOf } from '../definition/config-source.js';
 import type { SavedLog, SavedLogs } from '../examine/examine-saved-logs.js';
@@ -55,7 +55,8 @@ export const checkLog: Check = (facts) => {
   const { history } = joinLiveLogs(facts);
   const results = facts.servers.map((server) => {
     const log = server.log && explainTimeouts(server.log, history);
-    const groups = server.log ? excuseRestarts(groupServerMessages(server.log), history) : [];
+    const logged = server.log ? excuseRestarts(groupServerMessages(server.log), history) : [];
+    const groups = dialsItself(server, facts) ? logged.map(explainOwnId) : logged;
     return { name: server.name, groups, finding: checkServerLog({ ...server, log }, groups, facts) };
   });
   return { ...combineFindings(prefixServerNames(results)), groups: mergeGroups(results) };
@@ -63,13 +64,7 @@ export const checkLog: Check = (facts) => {
 
 function checkServerLog(server: ServerFacts, groups: readonly LogGroup[], facts: Facts): Finding {
   if (!server.log) return unknownWithoutLog(server);
-  // A member also logs a duplicate id if it reaches itself at the address 0.0.0.0 of a peer.
-  const reachesItself = readMemberLines(server).some(
-    ({ id, host }) => host === '0.0.0.0' && id !== findActualId(server),
-  );
-  const faults = server.log.findings.filter(
-    ({ kind }) => !(kind === 'duplicate-id' && reachesItself && hasDistinctIds(facts)),
-  );
+  const faults = server.log.findings.filter(({ kind }) => kind !== 'duplicate-id' || !dialsItself(server, facts));
   const fromPatterns = faults.map((logFinding) => evaluateLive(logFinding, server, facts));
   const hasExited = server.log.state === 'stopped' && server.log.findings.some(({ explainsOutage }) => explainsOutage);
   const fromGroups = evaluateGroups(selectUnreported(groups, server.log), hasExited);

@@ -77,6 +77,39 @@ function reportOn(variants: readonly Server[], more: Partial<Facts> = {}) {
 const concludeFrom = (servers: readonly Server[], more?: Partial<Facts>): string =>
   renderConclusion(reportOn(servers, more).conclusion, plain).join('\n');
 
+describe('a member list with the 0.0.0.0 of another member', () => {
+  const COPIED = { ...LINES, 'server.1': '0.0.0.0:2888:3888' };
+  const log = analyzeLog([{ line: 'WARN - We got a connection request from a server with our own ID.' }], {
+    state: 'serving',
+  });
+  const serving = (serverId: number): Server => ({ ...settings({ ...COPIED, serverId }), log });
+  const excluded = (serverId?: number): Server => looking([], undefined, { ...COPIED, ...(serverId && { serverId }) });
+
+  it('is the only cause if all ids differ, and is corrected only where it is wrong', () => {
+    const { conclusion, checks } = reportOn([excluded(1), serving(2), serving(3)]);
+    expect(conclusion).toMatchObject({
+      causes: [expect.stringContaining('server.1 is 0.0.0.0 in the member list of zoo2 and zoo3')],
+      evidence: [],
+      nextSteps: [expect.stringMatching(/^In ZOO_SERVERS, replace 0.0.0.0 in server.1 .* for zoo2 and zoo3, one at a/)],
+    });
+    expect(JSON.stringify(checks)).not.toContain('same id');
+  });
+
+  it.each([undefined, 2])('does not rule out a duplicate id if the id of the first member is %s', (id) => {
+    const report = JSON.stringify(reportOn([excluded(id), serving(2), serving(3)]));
+    expect(report).toContain('same id');
+    expect(report).not.toContain('in the member list');
+  });
+
+  it("is not blamed if two members have each other's id", () => {
+    const swapped = (serverId: number, own: number): Server =>
+      looking([], undefined, { serverId, [`server.${own}`]: '0.0.0.0:2888:3888' });
+    const conclusion = concludeFrom([swapped(2, 1), swapped(1, 2), looking([], undefined, { serverId: 3 })]);
+    expect(conclusion).toContain('its myid is 2');
+    expect(conclusion).not.toContain('member list');
+  });
+});
+
 describe('a container whose start script has failed', () => {
   const { nowMs } = factsWith({});
   const startedAtMs = nowMs - 5000;
@@ -351,6 +384,12 @@ describe('the conclusion', () => {
     const lines = { ...LINES, serverId: 1, 'server.3': '0.0.0.0:2888:3888' };
     expect(concludeFrom([{ ...settings(lines), log }, {}, {}])).toMatch(/^Healthy/);
     expect(concludeFrom([{ log }, {}, {}])).toContain('same id');
+  });
+
+  it('ends with the commands for a deleted tree and a held lock only if the servers are healthy', () => {
+    expect(reportOn([{}, {}, {}]).notes).toEqual([expect.stringMatching(/"zkd znode history .*"zkd lock ls"/)]);
+    expect(reportOn([STOPPED, {}, {}]).notes).toEqual([]);
+    expect(reportOn([{ isKeeper: true }, {}, {}]).notes.join()).not.toContain('znode history');
   });
 
   it('says that a new ensemble needs no restore', async () => {
