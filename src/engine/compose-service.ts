@@ -53,6 +53,10 @@ export function composeCommand(found: ComposeService, command: string, ...args: 
   return cmd`docker compose -p ${found.project} ${fileFlags} ${command} ${args}`;
 }
 
+/** Builds the command that deploys the project with zkd. That has no flag for a folder other than the file's. */
+export const zkdComposeUp = (found: ComposeService): Advice =>
+  cmd`zkd compose up -p ${found.project} ${toFileFlags({ ...found, workingFolder: undefined })}`;
+
 function toFileFlags({ files, workingFolder, envFiles }: ComposeService): string[] {
   const [first] = files;
   const hasOtherFolder = first !== undefined && workingFolder !== undefined && workingFolder !== win32.dirname(first);

@@ -12,7 +12,7 @@ import { ignoreError } from '../runtime/ignore-error.js';
 export type * from './engine.js';
 export { isHostUnavailable, type SwarmHost, type SwarmPlacement } from './swarm/placement.js';
 export { COMPOSE_LABEL, isOneOff } from './compose-labels.js';
-export { composeCommand, composeServiceOf, type ComposeService } from './compose-service.js';
+export { composeCommand, composeServiceOf, zkdComposeUp, type ComposeService } from './compose-service.js';
 export { readLogHead } from './log-head.js';
 export { readConnections } from './connections.js';
 export {

@@ -73,12 +73,12 @@ The command removes nothing if a name is unknown, and waits for rollouts of the 
     const context = { ...(await this.#removalContext(names, flags)), removesVolumes: flags.volumes };
     const plan = await planRemoval({ names, force: flags.force || flags.yes }, context);
     if (flags['missing-ok']) this.#printMissing(plan.missing);
-    else rejectMissing(plan.missing, plan.hasWork);
+    else rejectMissing(plan.missing, plan.hasWork, plan.remedies);
     const services = plan.hasWork ? await this.execute(plan) : await plan.preview();
     for (const service of services) this.#printResult(service);
     const changed = services.some((service) => service.changed);
     const result = { services, skipped: plan.skipped, changed, dryRun: this.isDryRun };
-    if (plan.leftovers.length > 0) throw leftoversError(plan.leftovers, result);
+    if (plan.leftovers.length > 0) throw leftoversError(plan.leftovers, plan.remedies, result);
     return result;
   }
 
@@ -169,18 +169,25 @@ The command removes nothing if a name is unknown, and waits for rollouts of the 
   }
 }
 
-function rejectMissing(missing: readonly MissingService[], hasOthers: boolean): void {
+function rejectMissing(missing: readonly MissingService[], hasOthers: boolean, remedies: readonly Suggestion[]): void {
   if (missing.length === 0) return;
   const error = missingServicesError(missing, hasOthers);
-  throw error.with({ suggestions: [...error.suggestions, USE_MISSING_OK] });
+  throw error.with({ suggestions: [...remedies, ...error.suggestions, USE_MISSING_OK] });
 }
 
-function leftoversError(names: readonly string[], result: ContainersRmResult): ZkdError {
+function leftoversError(
+  names: readonly string[],
+  remedies: readonly Suggestion[],
+  result: ContainersRmResult,
+): ZkdError {
   const verb = result.dryRun ? 'would remain' : pluralize(names.length, 'remains', 'remain');
   const subject = `${pluralize(names.length, 'Container')} ${formatList(names)}`;
   const cause = 'zkd removes only the replicas that "containers run" has created for this ensemble and root';
   return new ZkdError('partial', `${subject} ${verb}, because ${cause}`, {
-    suggestions: ['Name only those replicas, or remove the other containers with the command that manages them'],
+    suggestions: [
+      ...remedies,
+      'Name only those replicas, or remove the other containers with the command that manages them',
+    ],
     details: { ...result, remainingContainers: names },
   });
 }

@@ -11,6 +11,7 @@ import {
   type Scope,
 } from '../registry/index.js';
 import { selectReplicas, type ReplicaSelection } from '../registry/replicas/index.js';
+import { adviseOnCompose } from './compose-advice.js';
 import type { DeploymentContext } from './context.js';
 import { describeOtherReplicas } from './describe-skipped.js';
 import { describeMissingService } from './missing-service.js';
@@ -54,9 +55,15 @@ export async function requireCreatedReplicas(service: string, context: Deploymen
   if (own.length > 0) return { own, skipped };
   const message = await describeMissingService(service, context.engine);
   throw new ZkdError('not-found', [message, ...skipped.map((line) => `  ${line}`)].join('\n'), {
-    suggestions: [cmd`zkd containers ls`],
+    suggestions: [...adviseOnCompose(await listExternal(service, context), 'update'), cmd`zkd containers ls`],
     details: { service },
   });
+}
+
+/** Lists the containers that a name means, and that `containers run` has not created. */
+async function listExternal(name: string, scope: EngineScope): Promise<ContainerDetails[]> {
+  const { replicas, others } = await selectCreated(name, scope, { isService: false });
+  return [...replicas, ...others].flatMap(({ container, isCreatedByZkd }) => (isCreatedByZkd ? [] : container));
 }
 
 /**

@@ -5,7 +5,9 @@ import type { ChangePlan } from '../../runtime/change.js';
 import { compare } from '../../runtime/compare.js';
 import type { Question } from '../../runtime/consent.js';
 import { capitalize, formatCount, formatList, pluralize } from '../../runtime/text/plural.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { ReplicaSelection, SkippedReplica } from '../registry/replicas/index.js';
+import { adviseOnCompose } from './compose-advice.js';
 import { leaseService } from './lease.js';
 import { explainMissingService, type MissingService } from './missing-service.js';
 import { selectLeftovers } from './removal-leftovers.js';
@@ -36,6 +38,8 @@ interface RemovalPlan extends ChangePlan<ServiceRemoval[]> {
   readonly skipped: readonly SkippedReplica[];
   /** The names of the containers that the request means, and that remain. Those of other ZooKeepers do not count. */
   readonly leftovers: readonly string[];
+  /** How to remove the containers that belong to compose. */
+  readonly remedies: readonly Suggestion[];
   readonly hasWork: boolean;
 }
 
@@ -79,6 +83,7 @@ export async function planRemoval(
     missing,
     skipped: skipped.map(({ container, cause }) => ({ container: container.name, cause })),
     leftovers: await selectLeftovers(kept, engine, context),
+    remedies: adviseOnCompose(kept, 'remove'),
     hasWork: planned.some(hasContainers),
     steps: planned.flatMap(({ containers }) => containers.map((container) => describeStep(container, removesVolumes))),
     questions: running.length > 0 && !force ? [runningQuestion(running, removesVolumes)] : [],

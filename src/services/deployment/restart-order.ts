@@ -31,9 +31,13 @@ export function belongsToRollout(container: ContainerDetails, { containers, mark
 }
 
 /** `outcome` says what was not done. */
-export const unfinishedRolloutError = (outcome: string, service: string): ZkdError =>
+export const unfinishedRolloutError = (
+  outcome: string,
+  service: string,
+  [first]: readonly ContainerSummary[],
+): ZkdError =>
   new ZkdError('refused', `${outcome}, because a rollout of "${service}" has not finished`, {
-    suggestions: [adviseOnRollout(service)],
+    suggestions: [adviseOnRollout(service, first?.labels ?? {})],
     details: { reason: 'unfinished-rollout', service },
   });
 

@@ -73,7 +73,9 @@ function buildSchedule(selection: Selection, { observer }: DeploymentContext): R
   if (order.containers.length > 0)
     return { ...order, service, skipped: [...order.skipped, ...selection.skipped], facts, namedIds };
   const isInRollout = containers.some((container) => belongsToRollout(container, facts));
-  throw isInRollout ? unfinishedRolloutError(`"${name}" was not restarted`, service) : nothingRunsError(selection);
+  throw isInRollout
+    ? unfinishedRolloutError(`"${name}" was not restarted`, service, containers)
+    : nothingRunsError(selection);
 }
 
 function nothingRunsError({ name, containers, namedIds }: Selection): ZkdError {

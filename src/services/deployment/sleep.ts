@@ -98,7 +98,7 @@ async function selectAwake(all: readonly ContainerDetails[], context: ActionCont
     const isNewCounterpart = (other: ContainerDetails): boolean =>
       finalName(other) === finalName(container) && isUp(other) && !marked.includes(other);
     if (!all.some(isNewCounterpart)) return true;
-    const remedy = adviseOnRollout(container.labels[SERVICE_LABEL.service] ?? '');
+    const remedy = adviseOnRollout(container.labels[SERVICE_LABEL.service] ?? '', container.labels);
     observer.warn(advice`Skipped ${container.name}: ${BEING_REPLACED}. ${remedy}`);
     return false;
   });

@@ -93,7 +93,8 @@ function withoutRollouts(selections: readonly Selection[], { observer }: Deploym
     const isHeld = (container: ContainerDetails): boolean => !isUp(container) && belongsToRollout(container, facts);
     const held = containers.filter(isHeld);
     const others = containers.filter((container) => !isHeld(container));
-    if (held.length > 0 && !others.some(needsStart)) throw unfinishedRolloutError(`"${name}" was not started`, service);
+    if (held.length > 0 && !others.some(needsStart))
+      throw unfinishedRolloutError(`"${name}" was not started`, service, held);
     const skips = held.map((container) => ({ container: container.name, cause: BEING_REPLACED }));
     for (const skip of skips) observer.warn(describeSkip(skip));
     return { ...selection, containers: others, skipped: [...skips, ...selection.skipped] };

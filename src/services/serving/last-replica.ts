@@ -1,8 +1,9 @@
 /** Keeps a restart from draining the last serving replica while another command holds the others out of service. */
+import { composeServiceOf, zkdComposeUp, type Labels } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 import { advice, cmd, type Advice } from '../../runtime/text/suggestion.js';
-import { hasAnnouncedRestart, listRegistrations, type Marks } from '../registry/index.js';
+import { hasAnnouncedRestart, listRegistrations, RUN_LABEL, type Marks } from '../registry/index.js';
 import { releaseAbandonedDrains } from './abandoned-drains.js';
 import {
   belongsTo,
@@ -18,8 +19,12 @@ import {
 export const isBeingReplaced = (marks: Marks, containerId: string): boolean => marks.has(`replaced-${containerId}`);
 export const BEING_REPLACED = 'a rollout has started to replace it';
 
-export const adviseOnRollout = (service: string): Advice =>
-  advice`Repeat the interrupted rollout, or put its old container back into service: ${cmd`zkd containers rollout ${service}`}`;
+/** Returns how to finish the replacement of a container with these labels. */
+export function adviseOnRollout(service: string, labels: Labels): Advice {
+  const ofCompose = RUN_LABEL in labels ? undefined : composeServiceOf(labels);
+  if (ofCompose) return advice`Finish the interrupted update: ${zkdComposeUp(ofCompose)}`;
+  return advice`Repeat the interrupted rollout, or put its old container back into service: ${cmd`zkd containers rollout ${service}`}`;
+}
 
 /**
  * Resolves when the instance may be drained. If it is the last one that serves, this waits for the restarts of other
@@ -70,7 +75,7 @@ async function isLastServing(instance: Instance, context: ServingContext): Promi
 function unfinishedRolloutError(name: string, { container, services: [service = ''] }: Instance): ZkdError {
   const cause = `an unfinished rollout of "${service}" has taken ${container.name} out of service`;
   return new ZkdError('refused', `"${name}" was not restarted: it is the last serving replica, because ${cause}`, {
-    suggestions: [adviseOnRollout(service)],
+    suggestions: [adviseOnRollout(service, container.labels)],
     details: { reason: 'unfinished-rollout', container: name, service },
   });
 }

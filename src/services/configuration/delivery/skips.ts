@@ -30,10 +30,10 @@ export const describePaused = ({ name }: ContainerSummary): Skip => ({
   isReplica: true,
 });
 
-export const describeReplaced = ({ name }: ContainerSummary, service: string): Skip => ({
+export const describeReplaced = ({ name, labels }: ContainerSummary, service: string): Skip => ({
   container: name,
   cause: BEING_REPLACED,
-  remedy: adviseOnRollout(service),
+  remedy: adviseOnRollout(service, labels),
   isReplica: true,
 });
 
