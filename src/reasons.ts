@@ -112,9 +112,12 @@ type DeliveryReason = 'failed-with-file' | 'gone' | 'no-agent' | 'unfinished-rol
 type LeaseReason = 'lease-lost';
 /** Why a compose project cannot be read or changed. */
 type ProjectReason = 'compose-failed' | 'compose-missing' | 'compose-too-old' | 'resource-differs';
+/** An old replica has written to an anonymous volume that its replacement does not have. */
+type ReplacementReason = 'late-data';
 type ModuleReason =
   | ProjectReason
   | LeaseReason
+  | ReplacementReason
   | EnsembleReason
   | BalancerReason
   | RecipeReason

@@ -67,6 +67,8 @@ export interface ExecOptions {
   readonly command: readonly string[];
   readonly user?: string;
   readonly env?: Readonly<Record<string, string>>;
+  readonly workingDirectory?: string;
+  readonly isPrivileged?: boolean;
   readonly stdin?: Uint8Array | string;
 }
 export interface ExecResult {
@@ -86,6 +88,7 @@ export interface AttachedExecOptions {
   readonly user?: string;
   readonly env?: Readonly<Record<string, string>>;
   readonly workingDirectory?: string;
+  readonly isPrivileged?: boolean;
   /** Whether the command receives input. If not, its stdin is closed from the start. */
   readonly hasInput: boolean;
   /** Runs the command in a terminal of this size. All its output arrives as `stdout`. */

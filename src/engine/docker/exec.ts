@@ -24,6 +24,7 @@ export const createExec = (docker: DockerClient, id: string, options: AttachedEx
     // Docker before 23 ignores this.
     ConsoleSize: options.terminal && [options.terminal.rows, options.terminal.columns],
     User: options.user,
+    Privileged: options.isPrivileged,
     WorkingDir: options.workingDirectory,
     Env: options.env && formatEnv(options.env),
   });

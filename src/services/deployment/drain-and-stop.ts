@@ -21,19 +21,24 @@ export async function drainAndStop(
   context: DeploymentContext,
   beforeStop?: () => Promise<void>,
 ): Promise<void> {
-  const { engine, observer } = context;
+  const { engine } = context;
   const container = await engine.findContainer(id);
   if (!container || !isUp(container)) return;
   const hasFixedId = SERVICE_LABEL.id in container.labels;
   const fixedRecords = hasFixedId ? (await findInstance(id, context)).registrations : [];
-  const drain = await planDrain(id, context, 'replaced');
-  await executeChange(drain, WITHIN_ROLLOUT).catch((error: unknown) => {
-    if (!hasCode(error, 'timeout')) throw error;
-    observer.warn(`${messageOf(error)}; stopping it anyway`);
-  });
+  await drainForRemoval(id, context);
   await beforeStop?.();
   await shutDownContainer(container, context, stopTimeoutMs);
   for (const { path } of fixedRecords) await awaitRemoval(path, context);
+}
+
+/** Marks a container as replaced, and waits until it is idle. Connections that stay open cause only a warning. */
+export async function drainForRemoval(id: string, context: DeploymentContext): Promise<void> {
+  const drain = await planDrain(id, context, 'replaced');
+  await executeChange(drain, WITHIN_ROLLOUT).catch((error: unknown) => {
+    if (!hasCode(error, 'timeout')) throw error;
+    context.observer.warn(`${messageOf(error)}; stopping it anyway`);
+  });
 }
 
 /**

@@ -4,6 +4,7 @@ import {
   passOnSharedFiles,
   rejectContestedFiles,
   takeBackSharedFiles,
+  type StartFilesPlan,
 } from '../configuration/index.js';
 import { describeState, type ContainerDetails, type ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
@@ -40,6 +41,8 @@ interface Replacement {
   /** The replicas of the same service and owner, whose delivered files the new container may get. */
   readonly replicas: readonly ContainerSummary[];
   readonly launcher: Launcher;
+  /** The files that are written over those of the old container. */
+  readonly startFiles?: StartFilesPlan;
   /** The id of the new container, if a killed rollout has left it running. */
   readonly runningNextId: string | undefined;
   readonly order: Order;
@@ -48,6 +51,8 @@ interface Replacement {
   readonly announceStop: () => void;
   /** Rejects if an earlier replacement, or the container `next`, has failed. */
   readonly verify: (next: ContainerDetails | undefined) => Promise<void>;
+  /** Called when the old container has been drained, and still runs. */
+  readonly beforeStop?: () => Promise<void>;
   /** Called when the old container has stopped for good, and still exists. */
   readonly beforeRemoval: (next: ContainerDetails) => Promise<void>;
 }
@@ -81,12 +86,12 @@ export async function replaceContainer(
 
 /** Creates the new container, unless a killed rollout has left it running. */
 async function createNext(
-  { launcher, replicas, runningNextId }: Replacement,
+  { launcher, replicas, startFiles, runningNextId }: Replacement,
   { container }: Instance,
   context: DeploymentContext,
 ): Promise<Next> {
   if (runningNextId === undefined)
-    return createReplica(launcher, { template: { container, replicas, context } }, context.engine);
+    return createReplica(launcher, { template: { container, replicas, context }, startFiles }, context.engine);
   const { id, name } = (await findInstance(runningNextId, context)).container;
   return { id, name, start: () => launcher.start(id) };
 }
@@ -137,7 +142,7 @@ async function handOver(
     replacement.announceStop();
     const acceptedConnections =
       effectiveHealth(oldInstance.container) === null && (await acceptsConnections(oldInstance));
-    await drainAndStop(old.id, stopTimeoutMs, context);
+    await drainAndStop(old.id, stopTimeoutMs, context, replacement.beforeStop);
     context.signal.throwIfAborted();
     await passOnSharedFiles(context.engine, ids, keepsOld);
     await startAndWait(next, start, async () => acceptedConnections, context);
@@ -148,11 +153,12 @@ async function handOver(
     // With a weight of 0, the user has asked to take the service out of its balancers.
     if (next.container.labels[SERVICE_LABEL.weight] !== '0') await rejectLastServer(old.id, context);
     // The drain can take long, and so can a wait for ZooKeeper.
-    const verifyIfExited = async (): Promise<void> => {
+    const prepareStop = async (): Promise<void> => {
       const current = await context.engine.findContainer(id);
       if (hasStopped(classifyContainer(current, next.container))) await verify(next.container);
+      await replacement.beforeStop?.();
     };
-    await drainAndStop(old.id, stopTimeoutMs, context, verifyIfExited);
+    await drainAndStop(old.id, stopTimeoutMs, context, prepareStop);
   }
   await verify(next.container);
   return next.container;

@@ -132,6 +132,7 @@ export { composeProjectOf, fullNetworkName } from './records/compose.js';
 export {
   type Marks,
   drainedContainerAt,
+  drainedContainerOf,
   gateMark,
   isDrained,
   passMark,

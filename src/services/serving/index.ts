@@ -25,7 +25,14 @@ export {
 } from './container-exits.js';
 export { listDrainResults, planForSelection, type DrainReport } from './drain-selection.js';
 export { planDrain, planUndrain } from './drain.js';
-export { findInstance, POLL_INTERVAL_MS, type Instance, type ServingContext } from './instance.js';
+export {
+  findInstance,
+  findVisibleInstance,
+  readVisibleMarks,
+  POLL_INTERVAL_MS,
+  type Instance,
+  type ServingContext,
+} from './instance.js';
 export { adviseOnRollout, BEING_REPLACED, isBeingReplaced } from './last-replica.js';
 export { stopAfterDrain } from './stop-after-drain.js';
 export { takeTurn, type Turn } from './take-turn.js';

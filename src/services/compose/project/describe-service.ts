@@ -1,7 +1,8 @@
 /** Describes a service of compose's model in zkd's terms. Pure. */
+import type { ExecOptions } from '../../../engine/index.js';
 import { namedServices } from '../../registry/index.js';
 import { hashSharingService, listSharedServices } from './hashes.js';
-import type { Model, MountModel, ServiceModel } from './model.js';
+import type { HookModel, Model, MountModel, ServiceModel } from './model.js';
 import type { Dependency, ProjectService, ServiceMount, Sharing } from './project.js';
 import type { ServiceExtension } from './read-extensions.js';
 
@@ -27,6 +28,8 @@ export function describeService(
     hasFixedPort: hasFixedPort(service),
     mounts: (service.volumes ?? []).map((mount) => describeMount(mount, model)),
     networks: Object.keys(service.networks ?? {}).map((key) => model.networks?.[key]?.name ?? key),
+    hasStartHooks: (service.post_start ?? []).length > 0,
+    stopHooks: (service.pre_stop ?? []).map(describeHook),
     stopTimeoutMs: service.stop_grace_period === undefined ? undefined : parseGoDuration(service.stop_grace_period),
   };
 }
@@ -78,6 +81,13 @@ function describeMount(
 ): ServiceMount {
   const volume = type === 'volume' && source !== undefined ? model.volumes?.[source] : undefined;
   return { type, source: volume?.name ?? source, target, isReadOnly };
+}
+
+function describeHook({ command = [], user, privileged, working_dir: folder, environment }: HookModel): ExecOptions {
+  const variables = Object.entries(environment ?? {}).flatMap(([key, value]) =>
+    value === null ? [] : [[key, value] as const],
+  );
+  return { command, user, isPrivileged: privileged, workingDirectory: folder, env: Object.fromEntries(variables) };
 }
 
 /** Parses a duration such as `1m30s`. Unlike zkd's own durations, it can be 0. Units below a millisecond count as 0. */

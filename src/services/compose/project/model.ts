@@ -32,6 +32,16 @@ export interface ServiceModel {
   readonly ipc?: string;
   readonly pid?: string;
   readonly stop_grace_period?: string;
+  readonly post_start?: readonly HookModel[];
+  readonly pre_stop?: readonly HookModel[];
+}
+
+export interface HookModel {
+  readonly command?: readonly string[];
+  readonly user?: string;
+  readonly privileged?: boolean;
+  readonly working_dir?: string;
+  readonly environment?: Readonly<Record<string, string | null>>;
 }
 
 interface DependencyModel {

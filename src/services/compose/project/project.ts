@@ -1,6 +1,6 @@
 /** What zkd needs to know about a compose project. No value of `environment` or `secrets` is ever shown. */
 import type { SpecFile } from '../../../cluster/index.js';
-import type { ContainerDetails, Labels } from '../../../engine/index.js';
+import type { ContainerDetails, ExecOptions, Labels } from '../../../engine/index.js';
 import type { UpRequest } from '../../balancer/index.js';
 import type { StartFile } from '../../configuration/index.js';
 
@@ -53,6 +53,10 @@ export interface ProjectService {
   /** The engine's names of its networks. */
   readonly networks: readonly string[];
   readonly stopTimeoutMs: number | undefined;
+  /** Whether it has `post_start`. */
+  readonly hasStartHooks: boolean;
+  /** The commands of `pre_stop`. */
+  readonly stopHooks: readonly ExecOptions[];
   /** The path in `x-zkd.lock`. */
   readonly lock: string | undefined;
   /** The files in `x-zkd.config`. */

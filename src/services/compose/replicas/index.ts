@@ -1,3 +1,6 @@
 /** Creates, replaces and removes the containers of one service through docker compose. */
-export { convergeService, planService, prepareJobContainer, removeOrphan, type JobContainer } from './converge.js';
+export { convergeService } from './converge.js';
+export { prepareJobContainer, type JobContainer } from './job.js';
+export { planService } from './plan-service.js';
 export type { ServiceInput, ServicePlan } from './plan.js';
+export { removeOrphan } from './remove.js';

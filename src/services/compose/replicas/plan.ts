@@ -1,6 +1,7 @@
 /** What zkd does with the containers of one service. */
 import type { StartFilesPlan } from '../../configuration/index.js';
-import type { Compose, Project } from '../project/index.js';
+import type { DeploymentContext } from '../../deployment/index.js';
+import type { Compose, Project, ProjectService } from '../project/index.js';
 
 export interface ServicePlan {
   readonly service: string;
@@ -18,4 +19,10 @@ export interface ServiceInput {
   readonly compose: Compose;
   /** The files that each container gets before it starts. */
   readonly startFiles?: StartFilesPlan;
+}
+
+/** What the steps for one service work with. */
+export interface ServiceRun extends ServiceInput {
+  readonly service: ProjectService;
+  readonly context: DeploymentContext;
 }

@@ -1,0 +1,82 @@
+/** Replaces the outdated replicas of a service one at a time. */
+import type { ContainerDetails } from '../../../engine/index.js';
+import { ZkdError } from '../../../errors.js';
+import { advice } from '../../../runtime/text/suggestion.js';
+import { moveDeliveryRecords } from '../../configuration/index.js';
+import { replaceContainer, setbackError } from '../../deployment/index.js';
+import { isNotReady, UpdatedReplicas } from '../../serving/index.js';
+import { launcherOf, listContainers, withoutTemplate } from './launch.js';
+import type { ServiceRun } from './plan.js';
+import type { Schedule } from './schedule.js';
+import { runStopHooks } from './stop-hooks.js';
+import { findDataFolder } from './volumes.js';
+
+/**
+ * Rejects with `negative` if a new replica fails, and then leaves the remaining old ones serving. Rejects with the
+ * reason `late-data` if an old one has written to an anonymous volume, and keeps that container.
+ */
+export async function replaceReplicas(run: ServiceRun, schedule: Schedule): Promise<void> {
+  const { accepted, replaced, runningNext } = schedule;
+  if (replaced.length === 0) return;
+  const { context } = run;
+  const { engine, session } = context;
+  const updated = new UpdatedReplicas(context);
+  const verify = async (next: ContainerDetails | undefined): Promise<void> => {
+    if (next) updated.add(next);
+    const setbacks = await updated.findSetbacks();
+    if (setbacks.length > 0) throw await setbackError(engine, setbacks, { event: 'it was started', suggestions: [] });
+  };
+  for (const container of accepted) updated.add(container);
+  for (const [index, old] of replaced.entries()) {
+    const beforeRemoval = async (): Promise<void> => {
+      await rejectLateData(run, old);
+      await moveDeliveryRecords(session, await engine.identify(), old.name, null);
+    };
+    const replacement = {
+      old,
+      replicas: await listContainers(run),
+      launcher: launcherOf(run),
+      startFiles: withoutTemplate(run),
+      runningNextId: index === 0 ? runningNext?.id : undefined,
+      order: 'start-first',
+      stopTimeoutMs: undefined,
+      announceStop: () => undefined,
+      verify,
+      beforeStop: () => runStopHooks(old, run.service.stopHooks, context),
+      beforeRemoval,
+    } as const;
+    await replaceContainer(replacement, context).catch((error: unknown) => {
+      throw isNotReady(error) && !context.signal.aborted
+        ? stoppedUpdateError(run, error, replaced.slice(index))
+        : error;
+    });
+  }
+}
+
+async function rejectLateData(run: ServiceRun, old: ContainerDetails): Promise<void> {
+  const folder = await findDataFolder(run, [old]);
+  if (folder === undefined) return;
+  throw new ZkdError(
+    'conflict',
+    `${old.name} has written to its anonymous volume at ${folder} during its replacement`,
+    {
+      suggestions: ['Run the same command again'],
+      details: { reason: 'late-data', container: old.name },
+    },
+  );
+}
+
+function stoppedUpdateError(
+  { service, compose }: ServiceRun,
+  error: ZkdError,
+  left: readonly ContainerDetails[],
+): ZkdError {
+  const names = left.map(({ name }) => name).join(', ');
+  return error.with({
+    message: `${error.message}\nThe update of service "${service.name}" has stopped. Not replaced: ${names}`,
+    suggestions: [
+      ...error.suggestions,
+      advice`Correct the file or the image, or go back to the old file, and then run: ${compose.suggestZkd('up')}`,
+    ],
+  });
+}
