@@ -189,3 +189,6 @@ export {
 export { createPortCheck } from './placement/port-choice.js';
 export { DNS_OPTIONS } from './member/name-resolution.js';
 export { canSetDnsOptions } from './placement/dns-options.js';
+export { findProjectOfEnsemble, isInProjectOf, mayBeInProjectOf, projectEnsembleName } from './model/project.js';
+export { describeCurrentProcess, isCertainlyDead, isCertainlyRunning } from './observe/process-owner.js';
+export { findEnsembleOwner, type EnsembleOwner } from './observe/ensemble-owner.js';

@@ -25,7 +25,8 @@ const DESCRIPTOR_PATH = /^\/(dev\/fd\/|dev\/stdin$|proc\/)/;
 export interface AgentSubject {
   readonly target: Target;
   readonly cluster: string;
-  readonly network: string;
+  /** The agent of a project's ensemble has no filter, because it takes that project on any of its networks. */
+  readonly network: string | undefined;
   readonly root: string;
 }
 
@@ -37,10 +38,21 @@ interface AgentInput {
 /** Rejects with `usage` if the agent could not read a file of the login. */
 export async function buildAgentInput(subject: AgentSubject, host: AgentHost): Promise<AgentInput> {
   const { target, cluster, network, root } = subject;
+  const { argv, env } = await buildCommonInput(target, { root, filter: network && `network=${network}` }, host);
+  // Only a connection string can have a chroot.
+  const connect = target.kind === 'ensemble' ? {} : { ZKD_CONNECT: formatConnectString(target.connect) };
+  return { argv, env: { ...env, ZKD_CLUSTER: cluster, ...connect } };
+}
+
+/** Adds the engine and the login to the flags that select the agent's containers. */
+export async function buildCommonInput(
+  target: Target,
+  selection: Readonly<Record<string, string | undefined>>,
+  host: AgentHost,
+): Promise<AgentInput> {
   const { endpoint } = await host.targets.context.engine();
   const flags: Record<string, string | undefined> = {
-    root,
-    filter: `network=${network}`,
+    ...selection,
     ...toEngineFlags(host.engineOptions),
     ...(await readLoginFlags(target, host)),
   };
@@ -52,12 +64,7 @@ export async function buildAgentInput(subject: AgentSubject, host: AgentHost): P
     ...listLoginVariables(target),
   ];
   const inherited = Object.entries(host.context.env).filter(([name]) => names.includes(name));
-  // Only a connection string can have a chroot.
-  const connect = target.kind === 'ensemble' ? {} : { ZKD_CONNECT: formatConnectString(target.connect) };
-  return {
-    argv: ['--explicit', '--no-color', ...argv],
-    env: { ...Object.fromEntries(inherited), ZKD_CLUSTER: cluster, ...connect },
-  };
+  return { argv: ['--explicit', '--no-color', ...argv], env: Object.fromEntries(inherited) };
 }
 
 const toEngineFlags = ({ dockerHost, context }: EndpointOptions): Record<string, string | undefined> => ({

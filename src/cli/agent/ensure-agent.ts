@@ -98,15 +98,16 @@ async function checkAgent(check: Check, host: AgentHost): Promise<AgentPresence>
   for (const { pid } of stranded) suggestRestart(pid, 'was started before the ports of the ensemble changed');
   if (outdated) suggestRestart(outdated.pid, 'was started by an earlier release of zkd');
   if (agent.state !== 'absent' || isReconnecting) return agent;
-  const { network, isOnSwarm } = await readInternalAccess(engine, cluster);
+  const { network, isOnSwarm, project } = await readInternalAccess(engine, cluster);
   // Stored rules select the containers themselves, on whichever network.
   const isOnNetwork = agent.stored !== undefined || (check.network ?? network) === network;
+  const subject = { ...check, cluster, network: project === undefined ? network : undefined };
   const isEligible = !isOnSwarm && isOnNetwork && canStart(host, store);
   const obstacle = agent.stored && findObstacleToRepeat(agent.stored, cluster);
   const mayStart = isEligible && !host.isDeclined;
   if (mayStart && obstacle !== undefined)
     host.output.printInfo(`zkd does not start an agent by itself, because ${obstacle}`);
-  else if (mayStart && (await tryStart({ ...check, cluster, network }, host, store))) return agent;
+  else if (mayStart && (await tryStart(subject, host, store))) return agent;
   const needsOwnAgent = !isEligible || !host.isDeclined;
   await reportAbsence(
     agent,
@@ -116,7 +117,7 @@ async function checkAgent(check: Check, host: AgentHost): Promise<AgentPresence>
   return agent;
 }
 
-function canStart({ context, targets }: AgentHost, { processes }: AgentStore): boolean {
+export function canStart({ context, targets }: AgentHost, { processes }: AgentStore): boolean {
   // The user has not confirmed any change on a protected remote yet.
   if (targets.selection.remote?.isProtected) return false;
   return context.platform !== 'win32' && !processes.isMainProcess();
@@ -187,4 +188,4 @@ async function reportAbsence(
   output.printWarningOnce(withAgentAdvice(`No agent is running, so nothing will be registered in ${root}`, command));
 }
 
-const firstLineOf = (error: unknown): string => messageOf(error).replace(/\n.*/s, '');
+export const firstLineOf = (error: unknown): string => messageOf(error).replace(/\n.*/s, '');

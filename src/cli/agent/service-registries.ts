@@ -1,9 +1,11 @@
 /** Finds the registries of a managed ensemble in which its running services need an agent. */
-import { isUp, type ContainerDetails, type ContainerSummary, type Engine } from '../../engine/index.js';
+import { findEnsembleOwner, mayBeInProjectOf } from '../../cluster/index.js';
+import { COMPOSE_LABEL, isUp, type ContainerDetails, type ContainerSummary, type Engine } from '../../engine/index.js';
 import { asBalancer, identityOf } from '../../services/balancer/index.js';
 import {
   belongsElsewhere,
   DEFAULT_ROOT,
+  labelledService,
   readOwner,
   RUN_LABEL,
   type RegistryIdentity,
@@ -20,10 +22,26 @@ export async function findServiceRegistries(
   listed: readonly ContainerSummary[],
   engine: Engine,
 ): Promise<ServiceRegistry[]> {
-  if (!listed.some((container) => mayBeServiceOf(container, cluster))) return [];
+  const ofProject = (await hasProjectServices(cluster, listed, engine)) ? [{ root: DEFAULT_ROOT, chroot: null }] : [];
+  if (!listed.some((container) => mayBeServiceOf(container, cluster))) return ofProject;
   const { findEnsembleServices } = await import('../../services/deployment/index.js');
   const { replicas, balancers } = await findEnsembleServices(cluster, engine);
-  return listRegistries(replicas.filter(isUp), balancers.filter(isUp));
+  const registries = listRegistries(replicas.filter(isUp), balancers.filter(isUp));
+  return distinct([...ofProject, ...registries]);
+}
+
+/** Returns whether the compose project of the ensemble has a running container that names a service. */
+async function hasProjectServices(
+  cluster: string,
+  listed: readonly ContainerSummary[],
+  engine: Engine,
+): Promise<boolean> {
+  const candidates = listed.filter(
+    (container) => isUp(container) && mayBeInProjectOf(container.labels, cluster) && labelledService(container.labels),
+  );
+  if (candidates.length === 0) return false;
+  const owner = await findEnsembleOwner(engine, cluster);
+  return candidates.some(({ labels }) => labels[COMPOSE_LABEL.project] === owner?.project);
 }
 
 export function listRegistries(
@@ -36,8 +54,12 @@ export function listRegistries(
     ...owners.map(({ root, servers }) => toRegistry(root, servers)),
     ...followed.map((registry) => toRegistry(registry.root, identityOf(registry))),
   ];
-  return [...new Map(registries.map((registry) => [JSON.stringify(registry), registry])).values()];
+  return distinct(registries);
 }
+
+const distinct = (registries: readonly ServiceRegistry[]): ServiceRegistry[] => [
+  ...new Map(registries.map((registry) => [JSON.stringify(registry), registry])).values(),
+];
 
 const toRegistry = (root: string | undefined, { connect }: RegistryIdentity): ServiceRegistry => ({
   root: root ?? DEFAULT_ROOT,

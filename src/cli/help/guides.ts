@@ -4,6 +4,7 @@
 const GUIDES: Readonly<Record<string, readonly string[]>> = {
   'backup.md': ['cluster backup', 'cluster restore'],
   'ci.md': ['cluster run'],
+  'compose.md': ['compose'],
   'configuration.md': ['config'],
   'connecting.md': ['remote'],
   'copy.md': ['znode cp', 'znode diff', 'znode export', 'znode import', 'znode mv'],

@@ -268,7 +268,7 @@ function selectRoots(flags: TargetFlags, topic: string, currentTopic: string): T
   return { root: topic === currentTopic ? flags['root'] : undefined, registry };
 }
 
-export const usesRegistry = (topic: string): boolean => topic === 'containers' || topic === 'lb';
+export const usesRegistry = (topic: string): boolean => ['compose', 'containers', 'lb'].includes(topic);
 
 function addEngine(words: CommandLine, { 'docker-host': hosts, context }: TargetFlags): CommandLine {
   const [, ...args] = words;

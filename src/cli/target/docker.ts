@@ -2,7 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { hasCode } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import { discoverServers, type DockerRequest } from '../../servers/containers/index.js';
+import { discoverServers, findProjectEnsemble, type DockerRequest } from '../../servers/containers/index.js';
 import type { FoundServers } from './target.js';
 
 export async function findDockerServers(
@@ -19,10 +19,16 @@ export async function findDockerServers(
   };
 }
 
-/** Returns the managed ensemble of the member that has this name or id. */
-export async function findEnsembleOfMember(engine: Engine, name: string): Promise<string | undefined> {
-  if (!/^(?:zkd-[^/]+|[\da-f]{12,64})$/.test(name)) return undefined;
+/** Returns the managed ensemble that a value of `--docker` stands for, as one of its members or as its project. */
+export function findManagedEnsemble(engine: Engine, name: string): Promise<string | undefined> {
+  const find = async (): Promise<string | undefined> =>
+    (await findEnsembleOfMember(engine, name)) ?? findProjectEnsemble(engine, name);
   const only = (error: unknown): boolean => hasCode(error, 'engine-unavailable');
-  const container = await engine.findContainer(name).catch(ignoreError('The search for servers reports it', { only }));
+  return find().catch(ignoreError('The search for servers reports it', { only }));
+}
+
+async function findEnsembleOfMember(engine: Engine, name: string): Promise<string | undefined> {
+  if (!/^(?:zkd-[^/]+|[\da-f]{12,64})$/.test(name)) return undefined;
+  const container = await engine.findContainer(name);
   return container && 'zkd.member' in container.labels ? container.labels['zkd.cluster'] : undefined;
 }

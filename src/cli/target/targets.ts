@@ -113,7 +113,7 @@ export class Targets {
     };
   }
 
-  /** Lets `--docker` with a member of a managed ensemble select that ensemble. Call this before any other method. */
+  /** Lets `--docker` with a member or the project of a managed ensemble select that ensemble. Call this first. */
   async selectEnsemblesOfMembers(): Promise<void> {
     if (!this.#options.context.shell) this.#firstSelection = await this.#selectEnsembleOfMember(this.#firstSelection);
     this.#secondSelection &&= await this.#selectEnsembleOfMember(this.#secondSelection);
@@ -123,8 +123,8 @@ export class Targets {
     if (selection.docker === undefined || selection.remote) return selection;
     rejectConflictingFlags(selection);
     const opening = this.#options.engine(selection.side);
-    const [{ findEnsembleOfMember }, engine] = await Promise.all([import('./docker.js'), opening]);
-    const cluster = await findEnsembleOfMember(engine, selection.docker);
+    const [{ findManagedEnsemble }, engine] = await Promise.all([import('./docker.js'), opening]);
+    const cluster = await findManagedEnsemble(engine, selection.docker);
     if (cluster === undefined) return selection;
     this.#options.output.suggestions.useEnsemble(selection.side, cluster);
     return withClusterFlag(selection, cluster);
@@ -303,6 +303,16 @@ export class Targets {
   selectEnsemble(name: string): void {
     this.#firstSelection = withClusterFlag({ ...this.#firstSelection, connect: undefined, chroot: null }, name);
     this.#recordEnsemble(name, this.#firstSelection);
+  }
+
+  /** Selects containers as `--docker` would. Call this before `first`. */
+  selectContainers(docker: string): void {
+    const { isExplicit: wasExplicit, ...selection } = this.#firstSelection;
+    const isExplicit = (flag: string): boolean => (TARGET_FLAGS.includes(flag) ? flag === 'docker' : wasExplicit(flag));
+    this.#firstSelection = { ...selection, docker, cluster: undefined, connect: undefined, isExplicit };
+    const { suggestions } = this.#options.output;
+    suggestions.imply('connect', undefined);
+    suggestions.imply('docker', docker);
   }
 
   /** Creates a connection. The servers are looked up each time, because the members or ports may have changed. */

@@ -132,9 +132,10 @@ async function gatherMembersInput(
   );
   const image = await placement.image(plannedImage ?? (await findImage(request, context)));
   for (const warning of warnings) observer.warn(warning);
+  const { owner, project } = request;
   return {
     ...base,
-    creation: { ensemble: randomBytes(8).toString('hex'), image, ...locations, owner: request.owner },
+    creation: { ensemble: randomBytes(8).toString('hex'), image, ...locations, owner, project },
     creationQuestions: questions,
   };
 }

@@ -3,10 +3,12 @@ import { InvalidValueError } from '../../errors.js';
 import { maskValue } from '../../runtime/text/encode-text.js';
 
 /**
- * The version of the label format, which zkd writes for every ensemble. From this version on, settings may refer to
- * private values. zkd must not change an ensemble with a version that it does not know.
+ * The version of the label format, which zkd writes for an ordinary ensemble. From this version on, settings may refer
+ * to private values. zkd must not change an ensemble with a version that it does not know.
  */
 export const SCHEMA = '8';
+/** The version for the ensemble of a compose project, whose labels an older zkd would not pass on. */
+export const PROJECT_SCHEMA = '9';
 
 /** The versions that earlier releases have written, each named after what it has added. */
 export const EARLIER_SCHEMA = {
@@ -56,6 +58,10 @@ export const LABEL = {
   restore: 'zkd.restore',
   /** The process of `cluster run -- COMMAND`, as JSON. The ensemble is removed when that process exits. */
   run: 'zkd.ends-with',
+  /** The name of the compose project whose file describes the ensemble. */
+  project: 'zkd.project',
+  /** The folder that this project had when the ensemble was created. */
+  projectFolder: 'zkd.project-folder',
   /** The network fault that a sidecar container maintains, as JSON. */
   partition: 'zkd.cut',
 } as const;

@@ -8,8 +8,9 @@ import type { ImageChoice } from '../../engine/images/index.js';
 import { newerFormatError, unknownLabels } from '../../runtime/stored-format.js';
 import { isAdoptionMark } from './adoption.js';
 import type { Hosts, Membership, Ports, DesiredMember } from './members.js';
-import { EARLIER_SCHEMA, LABEL, SCHEMA, type VolumeKind } from './names.js';
+import { EARLIER_SCHEMA, LABEL, PROJECT_SCHEMA, SCHEMA, type VolumeKind } from './names.js';
 import { concealOldSecrets, concealReleasedSecrets, listReferences, type PrivateValues } from './private-values.js';
+import { projectLabels, readProjectLabels, type EnsembleProject } from './project.js';
 import type { Security } from './security.js';
 import { DEFAULT_SETTINGS, type ExplicitSettings, type Settings } from './settings.js';
 import { withoutInvalidEntries } from './stored-settings.js';
@@ -37,6 +38,8 @@ export interface EnsembleRecord {
   readonly security?: Security;
   /** The process of `cluster run` that owns the ensemble. See {@link LABEL.run}. */
   readonly owner?: string;
+  /** The compose project whose file describes the ensemble. */
+  readonly project?: EnsembleProject;
 }
 
 /** Returns the record with additional secrets that its members may not have yet. */
@@ -96,6 +99,7 @@ export function networkLabels(record: EnsembleRecord): Labels {
     [LABEL.cluster]: record.cluster,
     [LABEL.ensemble]: record.ensemble,
     ...(record.owner && { [LABEL.run]: record.owner }),
+    ...(record.project && projectLabels(record.project)),
   };
 }
 
@@ -131,7 +135,7 @@ export function latestRecord(labels: readonly Labels[]): EnsembleRecord | undefi
   return records.toSorted((a, b) => b.revision - a.revision || countValues(b) - countValues(a))[0];
 }
 
-const KNOWN_SCHEMAS: readonly string[] = [...Object.values(EARLIER_SCHEMA), SCHEMA];
+const KNOWN_SCHEMAS: readonly string[] = [...Object.values(EARLIER_SCHEMA), SCHEMA, PROJECT_SCHEMA];
 
 /** Returns whether this version of zkd can read labels of this format version. */
 export const isKnownSchema = (labels: Labels): boolean =>
@@ -143,9 +147,9 @@ export const isKnownSchema = (labels: Labels): boolean =>
 export function checkSchema(labels: Labels): void {
   const schema = labels[LABEL.schema];
   if (isKnownSchema(labels)) return;
-  const message = `Ensemble "${labels[LABEL.cluster]}" has Docker labels in format ${schema ?? 'unknown'}, which this version of zkd cannot read (its latest format is ${SCHEMA})`;
-  const details = { schema: schema ?? null, known: SCHEMA };
-  const newer = newerFormatError(`${message}. The ensemble`, { version: schema, known: SCHEMA }, details);
+  const message = `Ensemble "${labels[LABEL.cluster]}" has Docker labels in format ${schema ?? 'unknown'}, which this version of zkd cannot read (its latest format is ${PROJECT_SCHEMA})`;
+  const details = { schema: schema ?? null, known: PROJECT_SCHEMA };
+  const newer = newerFormatError(`${message}. The ensemble`, { version: schema, known: PROJECT_SCHEMA }, details);
   throw (
     newer ??
     new ZkdError('refused', message, { suggestions: ['Use the version of zkd that created the ensemble'], details })
@@ -214,6 +218,7 @@ export function readRecord(labels: Labels): EnsembleRecord | undefined {
     const hosts = labels[LABEL.hosts];
     const membership = labels[LABEL.members];
     const owner = labels[LABEL.run];
+    const project = readProjectLabels(labels);
     const { settings, privateValues } = concealReleasedSecrets(readSettings(labels), ensemble);
     return {
       cluster,
@@ -227,6 +232,7 @@ export function readRecord(labels: Labels): EnsembleRecord | undefined {
       ...(membership === undefined ? {} : { membership: JSON.parse(membership) as Membership }),
       ...(hasSecurity(labels) && { security: readSecurity(labels) }),
       ...(owner && { owner }),
+      ...(project && { project }),
     };
   } catch {
     return undefined;

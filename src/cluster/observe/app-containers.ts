@@ -7,6 +7,7 @@ import { digest } from '../../runtime/digest.js';
 import { parseStoredObject } from '../../runtime/stored-format.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { OWNER_LABEL } from '../model/owner-labels.js';
+import { mayBeInProjectOf } from '../model/project.js';
 
 /** The default of `--root`, which suggestions leave out. */
 const DEFAULT_ROOT = '/docker';
@@ -66,7 +67,9 @@ export async function selectWithOwnLabel<Container extends ContainerSummary>(
 
 /** Returns false if the labels rule out that a container is a replica or a balancer of this ensemble. */
 export const mayBeServiceOf = ({ labels }: ContainerSummary, cluster: string): boolean =>
-  BALANCER_LABEL in labels || (APP_LABEL.run in labels && (labels[OWNER_LABEL.cluster] ?? cluster) === cluster);
+  BALANCER_LABEL in labels ||
+  mayBeInProjectOf(labels, cluster) ||
+  (APP_LABEL.run in labels && (labels[OWNER_LABEL.cluster] ?? cluster) === cluster);
 
 /** Suggests `containers rm` for each service that `containers run` has created for a managed ensemble. */
 export async function suggestServiceRemovals(

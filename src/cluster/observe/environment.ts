@@ -103,6 +103,8 @@ interface InternalAccess {
   readonly connect: string;
   readonly id: string;
   readonly isOnSwarm: boolean;
+  /** The compose project that the ensemble belongs to. */
+  readonly project?: string;
   /** Reads the CA that verifies every member, even during a rotation. Returns undefined if there are no keys. */
   readonly readCaCertificate: () => Promise<string | undefined>;
 }
@@ -115,12 +117,19 @@ export async function readInternalAccess(engine: Engine, name: string): Promise<
   const observed = await observe(engine, name);
   if (!observed.record) throw noSuchEnsemble(name);
   const { network, internalConnect } = describeAddresses(observed, engine.endpoint);
-  const { ensemble: id, security, settings } = observed.record;
+  const { ensemble: id, security, settings, project } = observed.record;
   const readCaCertificate = async (): Promise<string | undefined> => {
     const keys = await loadKeys(engine, observed);
     return keys && trustedCaCertificate(keys, security);
   };
-  return { network, connect: internalConnect, id, isOnSwarm: settings.swarm, readCaCertificate };
+  return {
+    network,
+    connect: internalConnect,
+    id,
+    isOnSwarm: settings.swarm,
+    project: project?.name,
+    readCaCertificate,
+  };
 }
 
 export const ENVIRONMENT_FORMATS = ['shell', 'dotenv', 'json', 'github'] as const;

@@ -40,7 +40,7 @@ export interface PlanRequest {
   /** Whether additional members are going to join. */
   readonly isGrowing?: boolean;
   /** Identity, ports and image of a new ensemble. For an existing one, its ports and image after the change. */
-  readonly creation: MemberLocations & Pick<EnsembleRecord, 'ensemble' | 'image' | 'owner'>;
+  readonly creation: MemberLocations & Pick<EnsembleRecord, 'ensemble' | 'image' | 'owner' | 'project'>;
   readonly tls?: SecurityPlan;
   /** Health of the members; needed only if members are replaced. */
   readonly health?: ClusterHealth;
@@ -105,7 +105,7 @@ export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): 
     warnings: [
       ...(observed.record ? describeSideEffects(observed.record, record) : checkEvenSize(record.settings.size)),
       ...checkPlainExposure(observed.record, record),
-      ...(isCreation ? checkComposeNetwork(name, observed.externalNetwork) : []),
+      ...(isCreation && !record.project ? checkComposeNetwork(name, observed.externalNetwork) : []),
     ],
   };
 }
@@ -169,6 +169,7 @@ function newRecord({ name, explicitSettings, creation, tls }: PlanRequest): Ense
     cluster: name,
     ensemble: creation.ensemble,
     ...(creation.owner && { owner: creation.owner }),
+    ...(creation.project && { project: creation.project }),
     settings,
     ports: creation.ports,
     image: creation.image,

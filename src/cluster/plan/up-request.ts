@@ -1,5 +1,6 @@
 /** The request of `up` and `run`. */
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import type { EnsembleProject } from '../model/project.js';
 import type { UserCertificate } from '../model/security.js';
 import type { ExplicitSettings } from '../model/settings.js';
 import type { PullPolicy } from '../../engine/images/index.js';
@@ -37,6 +38,8 @@ export interface UpRequest {
   readonly yes: boolean;
   /** The process that owns a new ensemble. The ensemble is removed after that process has exited. */
   readonly owner?: string;
+  /** The compose project that a new ensemble belongs to. */
+  readonly project?: EnsembleProject;
   /** The members whose data is set aside, so that they copy the data of the others. */
   readonly rebuild?: readonly number[];
   /** The member whose data the ensemble continues with in a recovery. It requires `acceptDataLoss`. */

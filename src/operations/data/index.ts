@@ -87,3 +87,4 @@ export { readBackup } from './sources/read-backup.js';
 export { DIVERGED_HEADING, filesOf, readServers } from './sources/take-stock.js';
 export { withEmptySnapshot, withOmittedSnapshot } from './sources/empty-start.js';
 export { chooseTemporaryImage } from './sources/temporary-image.js';
+export { findVolumesWithData } from './sources/list-data-folders.js';

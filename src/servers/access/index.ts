@@ -36,6 +36,7 @@ export {
   mentionsZooKeeper,
   startsOtherServer,
   startsServer,
+  type ContainerLaunch,
 } from './recognize-container.js';
 export { RemoteFile } from './remote-file.js';
 export { AdminShell } from './admin-shell.js';

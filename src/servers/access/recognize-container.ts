@@ -29,7 +29,10 @@ const CONFIG_ARGUMENT = /\s['"]?([^\s'"=]+\.(?:cfg|properties|conf))\b/;
 /** The other ways to name a configuration, which only the running process shows. */
 const INDIRECT_CONFIG = /--config\b|ZOOCFG|\$/;
 
-const commandLineOf = ({ entrypoint = [], command }: ContainerDetails): string => [...entrypoint, ...command].join(' ');
+/** What a container runs. It can be predicted for one that does not exist yet. */
+export type ContainerLaunch = Pick<ContainerDetails, 'image' | 'entrypoint' | 'command' | 'env' | 'declaredPorts'>;
+
+const commandLineOf = ({ entrypoint = [], command }: ContainerLaunch): string => [...entrypoint, ...command].join(' ');
 
 /** Whether a listed container is worth an inspection, although the user has not named it. */
 export function mentionsZooKeeper({ name, image, exposedPorts }: ContainerSummary): boolean {
@@ -37,11 +40,11 @@ export function mentionsZooKeeper({ name, image, exposedPorts }: ContainerSummar
 }
 
 /** Whether the image is made for a server. The container may still run something else, such as zkCli.sh. */
-export function hasServerImage(container: ContainerDetails): boolean {
+export function hasServerImage(container: ContainerLaunch): boolean {
   return findImageConfig(container) !== undefined || /zookeeper(?:[:@][^/]*)?$/.test(container.image);
 }
 
-export function startsServer(container: ContainerDetails): boolean {
+export function startsServer(container: ContainerLaunch): boolean {
   const line = commandLineOf(container);
   if (container.env['BITNAMI_APP_NAME'] === 'zookeeper' && BITNAMI_LAUNCHER.test(line)) return true;
   return LAUNCHERS.some((launcher) => launcher.test(line)) || (hasServerImage(container) && VENDOR_LAUNCHER.test(line));
@@ -52,7 +55,7 @@ export const isServerCommand = (line: string): boolean =>
   [...LAUNCHERS, ...OTHER_SERVERS].some((sign) => sign.test(line));
 
 /** Keeper's image has an entrypoint, but no command. */
-export function startsKeeper(container: ContainerDetails): boolean {
+export function startsKeeper(container: ContainerLaunch): boolean {
   const { image, declaredPorts, command } = container;
   const line = commandLineOf(container);
   if (KEEPER_COMMAND.test(line) || KEEPER_COMMAND.test(command.join(' '))) return true;
@@ -61,7 +64,7 @@ export function startsKeeper(container: ContainerDetails): boolean {
 }
 
 /** Whether a container starts a server that is part of another program. */
-export const startsOtherServer = (container: ContainerDetails): boolean =>
+export const startsOtherServer = (container: ContainerLaunch): boolean =>
   startsKeeper(container) || OTHER_SERVERS.some((sign) => sign.test(commandLineOf(container)));
 
 /** Returns the path of the configuration file, if the container's settings leave no doubt about it. */
@@ -94,7 +97,7 @@ export function findWorkingFolder(container: ContainerDetails): string {
 }
 
 /** Derived images inherit these variables, whatever their name. */
-export function findImageConfig({ env }: ContainerDetails): string | undefined {
+export function findImageConfig({ env }: ContainerLaunch): string | undefined {
   if (env['BITNAMI_APP_NAME'] === 'zookeeper') return '/opt/bitnami/zookeeper/conf/zoo.cfg';
   if (env['COMPONENT'] === 'zookeeper') return '/etc/kafka/zookeeper.properties';
   return env['ZOOCFGDIR'] ? posix.join(env['ZOOCFGDIR'], env['ZOOCFG'] ?? 'zoo.cfg') : undefined;

@@ -19,7 +19,7 @@ export function matchFolder(name: string, all: readonly ContainerSummary[]): Nam
 }
 
 /** Compose records the path as its shell has it: with symbolic links, and on a Mac in any case of letters. */
-function isThisFolder(path: string): boolean {
+export function isThisFolder(path: string): boolean {
   try {
     return isAbsolute(path) && realpathSync.native(path) === realpathSync.native('.');
   } catch (error) {

@@ -148,3 +148,4 @@ export { acquireServiceLease, serviceLeasePath, type ServiceWork } from './agent
 export { explainMissing, readAgentView, type AgentView, type MissingRecord } from './agent/explain-missing.js';
 export { listAgentRoots } from './agent/agent-roots.js';
 export type { ZkdRecord } from './records/records.js';
+export { projectFilter } from './records/container-filter.js';

@@ -1,5 +1,5 @@
 /** Reads the records, the agent and the containers of one registry. */
-import { memberClusterOf } from '../../cluster/index.js';
+import { findProjectOfEnsemble, memberClusterOf } from '../../cluster/index.js';
 import { isUp, type ContainerDetails, type ContainerSummary } from '../../engine/index.js';
 import { isJob } from '../deployment/index.js';
 import {
@@ -71,7 +71,8 @@ async function readExpectedAgent(
   const { agent, rules } = agentView;
   if (agent.state === 'running' || agent.stored || identity.cluster === undefined) return agentView;
   const members = view.containers.filter(({ labels }) => memberClusterOf(labels) === identity.cluster);
-  const filter = networkFilter(members.map(({ networkMode }) => networkMode));
+  const hasProject = findProjectOfEnsemble(members, identity.cluster) !== undefined;
+  const filter = hasProject ? [] : networkFilter(members.map(({ networkMode }) => networkMode));
   return { ...agentView, rules: { ...rules, isAutomatic: true, filter } };
 }
 

@@ -58,7 +58,7 @@ it('is rejected with exit code 12 if one of its containers runs, and nothing is 
     const failed = await zkd(['cluster', command, name, ...flags, '--json']);
     expect(failed, command).toMatchObject({ exitCode: 12 });
     expect(JSON.parse(failed.stdout), command).toMatchObject({
-      error: { code: 'refused', details: { schema: '3', known: '8' } },
+      error: { code: 'refused', details: { schema: '3', known: '9' } },
     });
   }
   const child = await zkd(['cluster', 'exec', name, '--member', '1', '--', 'touch', '/tmp/touched']);

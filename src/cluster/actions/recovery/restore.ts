@@ -199,7 +199,7 @@ export async function restoreEnsemble(
     await setAsideReplacedFiles(observed, { backedUp, timeoutMs }, context);
     await removeData(await observe(engine, name), seeded, context);
     // `--replace` counts as consent. A question at this point could leave the work half done.
-    return await bringUp({ ...up, yes: true }, context, { data });
+    return await bringUp({ ...up, yes: true, project: observed.record?.project }, context, { data });
   } catch (error) {
     const remaining = await observe(engine, name).catch(ignoreError('The rollback reports an engine that fails'));
     const isUnfinished = planned.ensemble !== undefined || !remaining || remaining.record !== undefined;

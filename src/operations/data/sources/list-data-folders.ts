@@ -117,3 +117,12 @@ function describeFolder(folder: string, files: readonly string[], numbers: Reado
     oldestLog: zxidOf(logsIn(names)[0]),
   };
 }
+
+/** Returns those of the volumes that have a snapshot or a log, or all of them if they cannot be listed. */
+export function findVolumesWithData(engine: Engine, image: ServerImage, volumes: readonly string[]): Promise<string[]> {
+  const sources = volumes.map((volume) => ({ volume }));
+  return withDataFolders(engine, image, sources, async (folders) => {
+    const withFiles = folders?.filter((folder) => hasSnapshots(folder) || hasLogs(folder)) ?? sources;
+    return volumes.filter((name) => withFiles.some(({ volume }) => volume === name));
+  });
+}

@@ -1,5 +1,11 @@
 /** Decides which command zkd suggests for a missing agent. Pure. */
-import { memberClusterOf, networkName, readRecord } from '../../../cluster/index.js';
+import {
+  findProjectOfEnsemble,
+  isInProjectOf,
+  memberClusterOf,
+  networkName,
+  readRecord,
+} from '../../../cluster/index.js';
 import { isUp, type ContainerSummary } from '../../../engine/index.js';
 import { advice, cmd, withFallback, type Advice } from '../../../runtime/text/suggestion.js';
 import { readEnsembleBalancer } from '../ownership/balancer-names.js';
@@ -11,10 +17,11 @@ import {
   findFilterMismatch,
   isFilterTerm,
   networkFilter,
+  projectFilter,
   toFilter,
   type ContainerFilter,
 } from '../records/container-filter.js';
-import { SERVICE_LABEL } from '../records/labels.js';
+import { labelledService, SERVICE_LABEL } from '../records/labels.js';
 import type { AgentPresence } from './running-agent.js';
 import { findObstacleToRepeat, type StoredRules } from './stored-rules.js';
 
@@ -98,6 +105,8 @@ function suggestFilter(missing: MissingAgent): ContainerFilter {
   // A swarm needs an agent on each host, whose containers are on other networks.
   if (members.some(isOnSwarm)) return [];
   const replicas = missing.unregistered?.filter(({ labels }) => RUN_LABEL in labels) ?? [];
+  const project = findProjectOfEnsemble(members, missing.cluster);
+  if (project !== undefined && replicas.length === 0) return projectFilter(project);
   const networks = [
     ...members.map(({ networkMode }) => networkMode),
     ...replicas.map(({ labels }) => labels[SERVICE_LABEL.network]),
@@ -124,11 +133,15 @@ function isRepairedByStart({ stored }: AgentPresence, missing: OfEnsemble): bool
   if (stored) return findObstacleToRepeat(stored, cluster) === undefined;
   if (suggestFilter(missing).length > 1) return false;
   // On a network of the user, the automatic agent takes only the ensemble's replicas.
-  return member.networkMode === networkName(cluster) || unregistered.every(({ labels }) => RUN_LABEL in labels);
+  const isReplica = ({ labels }: ContainerSummary): boolean =>
+    RUN_LABEL in labels || isInProjectOf(labels, cluster, () => containers);
+  return member.networkMode === networkName(cluster) || unregistered.every(isReplica);
 }
 
 /** Whether a replica or a balancer was created for this root, and for the ensemble by its name. */
-function isServiceOf(container: ContainerSummary, { cluster, root }: OfEnsemble): boolean {
+function isServiceOf(container: ContainerSummary, { cluster, root, containers }: OfEnsemble): boolean {
+  if (isInProjectOf(container.labels, cluster, () => containers))
+    return root === DEFAULT_ROOT && labelledService(container.labels) !== undefined;
   if (RUN_LABEL in container.labels) {
     const owner = readOwner(container);
     return owner.cluster === cluster && (owner.root ?? DEFAULT_ROOT) === root;

@@ -1,5 +1,5 @@
 /** The filter with which a user narrows the containers of an agent. It means the same as in `docker ps`. Pure. */
-import type { ContainerSummary } from '../../../engine/index.js';
+import { COMPOSE_LABEL, type ContainerSummary } from '../../../engine/index.js';
 import { invalidValue } from '../../../errors.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { MIN_ID_LENGTH } from './join-containers.js';
@@ -36,6 +36,8 @@ export const toFilter = (terms: readonly string[]): ContainerFilter => [...new S
 
 export const networkFilter = (networks: readonly string[]): ContainerFilter =>
   toFilter(networks.map((network) => `network=${network}`));
+
+export const projectFilter = (project: string): ContainerFilter => [`label=${COMPOSE_LABEL.project}=${project}`];
 
 export const readFilter = (stored: unknown): ContainerFilter =>
   Array.isArray(stored) ? toFilter(stored.map(String)) : [];

@@ -1,5 +1,5 @@
 /** The rules by which the agent leaves a container alone. Commands that select replicas apply them too. Pure. */
-import { memberClusterOf, networkName } from '../../../cluster/index.js';
+import { isInProjectOf, memberClusterOf, networkName } from '../../../cluster/index.js';
 import type { ContainerDetails, ContainerSummary } from '../../../engine/index.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import type { SessionOptions, ZooKeeperSession } from '../../../zookeeper/index.js';
@@ -67,14 +67,15 @@ export function findMismatch(
   list: ListContainers,
 ): string | undefined {
   const mismatch = findFilterMismatch(container, rules.filter);
-  if (mismatch !== undefined || !rules.isAutomatic || isTiedToEnsemble(container, rules)) return mismatch;
+  if (mismatch !== undefined || !rules.isAutomatic || isTiedToEnsemble(container, rules, list)) return mismatch;
   // An exclusion has the more exact cause.
   if (findExclusion(container, rules, list)) return undefined;
   return `the automatic agent takes only the ensemble's own containers on a network that zkd has not created`;
 }
 
-function isTiedToEnsemble(container: ContainerDetails, rules: ExclusionRules): boolean {
+function isTiedToEnsemble(container: ContainerDetails, rules: ExclusionRules, list: ListContainers): boolean {
   if (rules.cluster === undefined || networksOf(container).includes(networkName(rules.cluster))) return true;
+  if (isInProjectOf(container.labels, rules.cluster, list)) return true;
   return ownershipOf(readOwner(container).servers, rules) === 'own';
 }
 

@@ -65,7 +65,7 @@ describe.each<[string, (world: World) => Promise<unknown>]>([
     const before = await world.inventory();
     const { exitCode, document } = await runJson(id, [...(FIRST[id] ?? ['zk']), ...(REST[id] ?? [])], world);
     expect(exitCode).toBe(12);
-    expect(document).toMatchObject({ error: { code: 'refused', details: { schema: '3', known: '8' } } });
+    expect(document).toMatchObject({ error: { code: 'refused', details: { schema: '3', known: '9' } } });
     expect(await world.inventory()).toEqual(before);
   });
 });

@@ -96,7 +96,7 @@ describe('the format version of labels', () => {
     const failure = await failureOf(() =>
       checkSchema({ 'zkd.cluster': 'zk', ...(schema === undefined ? {} : { 'zkd.schema': schema }) }),
     );
-    expect(failure).toMatchObject({ code: 'refused', details: { schema: reported, known: '8' } });
+    expect(failure).toMatchObject({ code: 'refused', details: { schema: reported, known: '9' } });
     expect(failure.message).toContain('"zk"');
   });
 

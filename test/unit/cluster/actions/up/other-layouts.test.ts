@@ -31,7 +31,7 @@ describe.each(Object.entries(COMMANDS))('%s', (_, command) => {
     await world.up({ explicitSettings: { size: 1 } });
     await world.engine.createVolume('zkd-zk-1-snapshots', LATER_LAYOUT);
     const before = await world.inventory();
-    expect(await failureOf(command(world))).toMatchObject({ code: 'refused', details: { schema: '3', known: '8' } });
+    expect(await failureOf(command(world))).toMatchObject({ code: 'refused', details: { schema: '3', known: '9' } });
     expect(await world.inventory()).toEqual(before);
   });
 });

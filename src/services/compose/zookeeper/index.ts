@@ -1,0 +1,8 @@
+/** Decides which ZooKeeper a compose project uses, and prepares it. */
+export { findProjectZooKeeper, type ProjectZooKeeper } from './choose.js';
+export { buildEnsembleRequest, findOwnEnsemble } from './ensemble.js';
+export { rejectTakenNames } from './name-conflicts.js';
+export { createDefaultNetwork, findDefaultNetwork } from './network.js';
+export { emptyEnsembleQuestion, findOldServers, listUnusedVolumes, releaseAlias } from './old-data.js';
+export { planOwnService } from './own-service.js';
+export { takeTurn } from './turn.js';
