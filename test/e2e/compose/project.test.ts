@@ -51,7 +51,12 @@ services:
     networks: [back]
     volumes: ['data:/data:ro', /cache]
     x-zkd: { lock: /locks/migrate }
-  debug: { image: debug, profiles: [debug], env_file: missing.env, networks: [back] }
+  debug:
+    image: debug
+    profiles: [debug]
+    env_file: missing.env
+    networks: [back]
+    x-zkd: { balancer: { certificate: missing.pem } }
 networks: { back: , default: { name: unused } }
 volumes: { data: }
 `,
@@ -64,7 +69,7 @@ volumes: { data: }
       defaultNetwork: 'unused',
       cluster: { settings: { size: 3 } },
       configFile: join(folder, 'keys.yaml'),
-      inactiveServices: [{ name: 'debug' }],
+      inactiveServices: [{ name: 'debug', balancer: { explicit: {} } }],
       services: [
         {
           name: 'migrate',

@@ -5,7 +5,7 @@ import { describeService, describeSharing, sortServices } from './describe-servi
 import { hashNetwork, hashVolume } from './hashes.js';
 import type { Model, ResourceModel } from './model.js';
 import type { Project, ProjectResource, ProjectService } from './project.js';
-import { readProjectExtension, readServiceExtension } from './read-extensions.js';
+import { readProjectExtension, readServiceExtension, type ServiceExtension } from './read-extensions.js';
 
 /** The same model with all scalar values as text, because a number becomes a string if it comes from a variable. */
 interface Extensions {
@@ -15,7 +15,6 @@ interface Extensions {
 
 /** An inactive service may lack its env file or a dependency. Only YAML has the `x-` keys of services. */
 const READ_ALL = ['--profile', '*', '--all-resources', 'config', '--no-consistency', '--no-env-resolution'];
-const NO_EXTENSION = { lock: undefined, configFiles: [], reloadSignal: undefined, balancer: undefined };
 
 /** Rejects with `usage` if the file is invalid, and then lists all problems of `x-zkd`. */
 export async function readProject(compose: Compose): Promise<Project> {
@@ -33,24 +32,29 @@ export async function readProject(compose: Compose): Promise<Project> {
   const defaultNetwork = all.networks?.['default']?.name ?? `${active.name}_default`;
   const resolveNetwork = (key: string): string =>
     key === 'default' ? defaultNetwork : (all.networks?.[key]?.name ?? key);
+  const readExtension = (name: string, problems: string[]): Promise<ServiceExtension> =>
+    readServiceExtension(name, extensions.services?.[name]?.['x-zkd'], { folder, resolveNetwork }, problems);
 
   const problems: string[] = [];
   const settings = await readProjectExtension(extensions['x-zkd'], folder, problems);
   const services: ProjectService[] = [];
   for (const [name, service] of sortServices(active)) {
-    const value = extensions.services?.[name]?.['x-zkd'];
     services.push({
       ...describeService(name, service, active),
-      ...(await readServiceExtension(name, value, { folder, resolveNetwork }, problems)),
+      ...(await readExtension(name, problems)),
       hash: hashes.get(name) ?? '',
       sharing: describeSharing(service, services),
     });
   }
   if (problems.length > 0) throw invalidFileError('The compose file', problems);
 
-  const inactiveServices = sortServices(all)
-    .filter(([name]) => !services.some((service) => service.name === name))
-    .map(([name, service]) => ({ ...describeService(name, service, all), ...NO_EXTENSION, hash: '' }));
+  const inactiveServices: ProjectService[] = [];
+  for (const [name, service] of sortServices(all)) {
+    if (active.services?.[name]) continue;
+    // Its variables and files may be missing, so its problems count only once its profile is active.
+    const extension = await readExtension(name, []);
+    inactiveServices.push({ ...describeService(name, service, all), ...extension, hash: '' });
+  }
   const resources = [
     ...listResources('network', active.networks, hashNetwork),
     ...listResources('volume', active.volumes, hashVolume),
