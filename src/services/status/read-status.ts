@@ -1,5 +1,5 @@
 /** Combines what `containers ls`, `config status` and `lb ls` report into one status for each service. */
-import { isUp, type Engine } from '../../engine/index.js';
+import { isUp, type ContainerSummary } from '../../engine/index.js';
 import { compare } from '../../runtime/compare.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { readDeliveryStatus, type DeliveryStatus } from '../configuration/index.js';
@@ -33,7 +33,7 @@ export async function readServicesStatus(request: StatusRequest): Promise<Servic
   const deliveries = new Map<ZooKeeperSession, Promise<DeliveryStatus>>();
   const readDeliveries = ({ session, identity }: RegistryFacts): Promise<DeliveryStatus> =>
     deliveries.getOrInsertComputed(session, () => readDeliveryStatus(session, { engine, view, identity }, signal));
-  const checks = assignReplicas(found).map((facts) => checkRegistry(facts, readDeliveries(facts), engine));
+  const checks = assignReplicas(found).map((facts) => checkRegistry(facts, readDeliveries(facts), request));
   const results = await Promise.all(checks);
   return {
     services: results.flatMap(({ services }) => services).sort((a, b) => compare(a.name, b.name)),
@@ -45,10 +45,12 @@ export async function readServicesStatus(request: StatusRequest): Promise<Servic
 async function checkRegistry(
   facts: RegistryFacts,
   readingDeliveries: Promise<DeliveryStatus>,
-  engine: Engine,
+  { engine, selects = () => true }: StatusRequest,
 ): Promise<RegistryStatus> {
   const [deliveries, balancers] = await Promise.all([readingDeliveries, readBalancerFacts(engine, facts)]);
-  const names = listServiceNames(facts, balancers);
+  const containersOf = (name: string): ContainerSummary[] =>
+    facts.replicas.filter(({ services }) => services.includes(name)).map(({ container }) => container);
+  const names = listServiceNames(facts, balancers).filter((name) => selects(name, containersOf(name)));
   const services = names.map((name): ServiceFacts => {
     const replicas = describeReplicas(name, facts);
     const files = selectFiles(name, replicas, deliveries, facts.view.engine.name);

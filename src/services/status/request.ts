@@ -1,5 +1,5 @@
 /** What the caller provides for a status of the services. */
-import type { Engine } from '../../engine/index.js';
+import type { ContainerSummary, Engine } from '../../engine/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { ProcessCheck, SelectedRegistry } from '../registry/index.js';
 
@@ -18,6 +18,8 @@ export interface StatusRequest {
   readonly engine: Engine;
   /** A labelled container that none of them has registered is expected in the first one that would select it. */
   readonly registries: readonly OpenRegistry[];
+  /** Limits the status to some services, each given with its containers on this engine. */
+  readonly selects?: (service: string, containers: readonly ContainerSummary[]) => boolean;
   /** Without this, a killed agent counts as running until its session expires. */
   readonly isRunning?: ProcessCheck;
   readonly signal?: AbortSignal;
