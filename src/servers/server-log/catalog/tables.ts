@@ -1,6 +1,6 @@
 /**
  * Joins the tables of the catalog. A test compares those in `current/` with the jar of ZooKeeper 3.9. Those in `other/`
- * are about older versions and other programs.
+ * are about other versions and other programs.
  */
 import { AUTHENTICATION_ROWS } from './current/authentication.js';
 import { CLIENT_ROWS } from './current/clients.js';
@@ -14,6 +14,7 @@ import { JAVA_EXCEPTION_ROWS } from './other/java-exceptions.js';
 import { KEEPER_EXCEPTION_ROWS, KEEPER_ROWS } from './other/keeper.js';
 import { LAUNCHER_ROWS } from './other/launchers.js';
 import { LIBRARY_EXCEPTION_ROWS, LIBRARY_ROWS } from './other/libraries.js';
+import { NEWER_ROWS } from './other/newer-versions.js';
 import { OLDER_EXCEPTION_ROWS, OLDER_ROWS } from './other/older-versions.js';
 import { CURRENT_PATTERN_ROWS, EXTERNAL_PATTERN_ROWS } from './pattern-rows.js';
 import type { ExceptionRow, MessageRow } from './row.js';
@@ -33,6 +34,7 @@ export const MESSAGE_ROWS: readonly MessageRow[] = [
   ...ZOOKEEPER_3_9_ROWS,
   ...EXTERNAL_PATTERN_ROWS.messages,
   ...OLDER_ROWS,
+  ...NEWER_ROWS,
   ...LIBRARY_ROWS,
   ...LAUNCHER_ROWS,
   ...KEEPER_ROWS,

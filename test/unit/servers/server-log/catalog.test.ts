@@ -41,6 +41,14 @@ describe('the log that a real server wrote', () => {
   });
 });
 
+it.each([
+  ['Committing zxid 0x100000002 from /172.21.0.3:41234 not first!', 'transaction-order'],
+  ['zookeeper.ssl.keyStore.location not specified for X509KeyManager', 'key-store'],
+  ['******* GOODBYE sid:2 /172.21.0.3:41234 ********', 'follower-lost'],
+])('the message "%s" of ZooKeeper 3.10 is in the family %s', (message, family) => {
+  expect(classifyMessage(message)?.family).toBe(family);
+});
+
 it('a fault that a server logs in several messages is one group', () => {
   const lines = [
     '2026-01-01 00:00:00,000 [myid:] - ERROR [main:o.a.z.s.NIOServerCnxnFactory$1@92] - Thread Thread[main,5,main] died',
