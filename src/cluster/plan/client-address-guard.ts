@@ -64,10 +64,12 @@ function suggestNewEnsemble({ cluster, settings, security }: EnsembleRecord): Su
     ...(security ? ['--secure'] : []),
   ];
   const copy = `${cluster}-new`;
+  const lastStep = security
+    ? advice`Add a user for each application, and start it with the user's files: ${cmd`zkd cluster user add USER --out users --cluster ${copy}`}`
+    : advice`Start your applications with the addresses of the new ensemble: ${cmd`zkd cluster env ${copy}`}`;
   return [
     advice`Stop your applications, and back up the data: ${cmd`zkd cluster backup ${cluster} ${file}`}`,
     advice`Restore it into a new ensemble: ${cmd`zkd cluster restore ${file} ${copy} ${flags}`}`,
-    ...(security ? [advice`Add a user for each application: ${cmd`zkd cluster user add USER --cluster ${copy}`}`] : []),
-    advice`Start your applications with the addresses of the new ensemble: ${cmd`zkd cluster env ${copy}`}`,
+    lastStep,
   ];
 }
