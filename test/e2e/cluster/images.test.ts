@@ -18,13 +18,12 @@ import {
   type ImageRegistry,
   type ServedImage,
 } from '../../support/machines/image-registry.js';
-import { BUILT_IMAGE } from '../../support/images.js';
+import { BUILT_IMAGE, IMAGE_3_9 } from '../../support/images.js';
 import { openTinyRegistry } from '../../support/machines/tiny-registry.js';
 import {
   docker,
   expectFailure,
   expectNothingLeft,
-  IMAGE,
   succeed,
   useEnsembles,
   type UpDocument,
@@ -65,7 +64,7 @@ function official({ configuration, layers }: ServedImage, release: string): Serv
 }
 
 itInSoak('pull --always applies a patch release with the same tag, and rejects an older ZooKeeper', async () => {
-  const current = await savedImage(IMAGE);
+  const current = await savedImage(IMAGE_3_9);
   const reference = registry.serve('zookeeper:latest', official(current, '3.9.3'));
   const name = ensembles.name();
   const up = (...args: string[]) =>

@@ -86,7 +86,9 @@ it('upgrades from 3.8 with a new heap and setting, and loses no acknowledged wri
   expect(rejected.suggestions).toEqual(['Run the same command with --yes']);
 
   const [first = 0, ...others] = leaderLast();
-  const oldContainerIsRemoved = nth(1, /^DELETE \/containers\/\w+$/);
+  // With an image other than the stock one, zkd first removes a temporary container.
+  const oldContainer = cluster.members.find(({ id }) => id === first)?.containerId;
+  const oldContainerIsRemoved = nth(1, new RegExp(`^DELETE /containers/${oldContainer}$`));
   expect(await killUp(name, oldContainerIsRemoved, [...desired, '--yes', '--timeout', '120s'])).toBeDefined();
   expect((await fetchStatus(name)).causes.map(({ member }) => member)).toEqual([first]);
   const finished = await roll(...desired, '--yes');
