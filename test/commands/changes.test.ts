@@ -212,9 +212,10 @@ const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
 /**
  * Four-letter words do not count as mutations here (see cluster/query.test.ts). The UI needs a socket, so
  * test/e2e/ui.test.ts covers it. The `remote` commands have no ensemble as their target (see remote/).
- * Neither has `cluster unpack` (see cluster/unpack.test.ts).
+ * Neither has `cluster unpack` (see cluster/unpack.test.ts). The `compose` commands run docker compose, which needs a
+ * real engine (see test/e2e/compose/).
  */
-const TESTED_ELSEWHERE = ['cluster:query', 'cluster:unpack', 'remote:add', 'remote:rm', 'ui'];
+const TESTED_ELSEWHERE = ['cluster:query', 'cluster:unpack', 'compose:down', 'remote:add', 'remote:rm', 'ui'];
 
 interface ManifestCommand {
   readonly changes: boolean | readonly string[];

@@ -19,7 +19,7 @@ import {
 import type { AgentPresence } from '../../services/registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { composeSelectionOf, projectFlags } from '../flags/compose/project.js';
-import type { ZooKeeperStart } from '../shared/project-zookeeper.js';
+import type { StartContext, ZooKeeperStart } from '../shared/project-zookeeper.js';
 import { selectProjectTarget } from '../target/project-target.js';
 import { DeploymentCommand } from './deployment-command.js';
 
@@ -31,7 +31,7 @@ export interface OpenedProject {
 
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** A command spreads `ComposeCommand.flags` into its own. One that starts ZooKeeper also needs `--yes` and `--no-agent`. */
+/** A command spreads `ComposeCommand.flags` into its own. To start ZooKeeper, it also needs `--yes` and `--no-agent`. */
 export abstract class ComposeCommand<Result extends object> extends DeploymentCommand<Result> {
   static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'conflict'];
   // For its manifest, oclif stops collecting static properties at the first base class that has none.
@@ -88,18 +88,19 @@ export abstract class ComposeCommand<Result extends object> extends DeploymentCo
     const { startEnsemble, startOwnService } = await import('../shared/project-zookeeper.js');
     const openComposeFor = await this.#composeOpener();
     const options = this.changeOptions;
-    const start = {
+    const start: StartContext = {
       ...context,
       project,
       compose,
       options,
       confirm: options.confirm,
       allowCancelling: options.allowCancelling,
-      showPlan: (steps: readonly string[]) => this.output.printInfo(steps.join('\n')),
+      showPlan: (steps) => this.output.printInfo(steps.join('\n')),
       timeoutMs: this.#flags.timeout,
-      openFile: (file: string) =>
+      pull: this.context.env['ZKD_PULL'] === 'never' ? 'never' : 'missing',
+      openFile: (file) =>
         openComposeFor({ files: [file], projectName: project.name, profiles: [], envFiles: [] }),
-      connect: (timeoutMs?: number) => this.#session(timeoutMs),
+      connect: (timeoutMs) => this.#session(timeoutMs),
     };
     return zookeeper.kind === 'managed' ? startEnsemble(start) : startOwnService(zookeeper.services, start);
   }

@@ -35,6 +35,7 @@ export interface StartContext extends UpContext {
   readonly compose: Compose;
   readonly options: ChangeOptions;
   readonly timeoutMs: number;
+  readonly pull: UpRequest['pull'];
   /** Returns compose for the same project with another file. */
   readonly openFile: (file: string) => Compose;
   /** Opens a session with the project's ZooKeeper. */
@@ -71,9 +72,9 @@ export async function startOwnService(services: readonly string[], context: Star
 }
 
 export async function startEnsemble(context: StartContext): Promise<ZooKeeperStart> {
-  const { project, compose, engine, options, timeoutMs } = context;
+  const { project, compose, engine, options, timeoutMs, pull } = context;
   const { dryRun, yes } = options;
-  const request = buildEnsembleRequest(project, { timeoutMs, dryRun, yes });
+  const request = buildEnsembleRequest(project, { timeoutMs, dryRun, yes, pull });
   const [existing, network] = await Promise.all([
     findOwnEnsemble(project, engine),
     findDefaultNetwork(project, engine),

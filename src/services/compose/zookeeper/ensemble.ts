@@ -32,7 +32,7 @@ export async function findOwnEnsemble({ name }: Project, engine: Engine): Promis
 /** Throws `usage` for a setting that the project decides. */
 export function buildEnsembleRequest(
   project: Project,
-  options: Pick<UpRequest, 'timeoutMs' | 'dryRun' | 'yes'>,
+  options: Pick<UpRequest, 'timeoutMs' | 'dryRun' | 'yes' | 'pull'>,
 ): UpRequest {
   const name = projectEnsembleName(project.name);
   const spec = project.cluster ?? { settings: {} };
