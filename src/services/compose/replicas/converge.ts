@@ -35,6 +35,10 @@ export async function convergeService(
   const state = await observeService(run);
   const [name] = state.containers.flatMap((container) => leaseNameOf(container) ?? []);
   if (name === undefined) return apply(run, state);
+  if (state.outdated.length === 0 && state.marks.size === 0) {
+    const { plan } = await decide(service, state, run);
+    if (plan.action === 'none') return plan;
+  }
   return withServiceLease(name, run.context, (leased) => applyUnderLease({ ...run, context: leased }, state));
 }
 
