@@ -5,6 +5,7 @@ import {
   changeKeys,
   compareWithFile,
   findSecrets,
+  listFileWarnings,
   parseFile,
   prefixOf,
   previewKeys,
@@ -52,9 +53,6 @@ interface DifferenceOptions {
   readonly 'show-secrets': boolean;
   readonly isBrief?: boolean;
 }
-
-/** The maximum number of warnings to print about one file. More warnings would push the first ones out of view. */
-const MAX_WARNINGS = 20;
 
 /** Throws `usage` for a file of Spring without `--app`, because its top-level keys would become applications. */
 function rejectSpringFile({ apps, values }: ConfigurationFile, { app, format }: FileOptions): void {
@@ -121,7 +119,7 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
     const bytes = await readInput(path, this.context.stdin, { label: 'The file', maxKilobytes: 16 * 1024 });
     const file = await parseFile(bytes, path === '-' ? 'standard input' : path, options);
     rejectSpringFile(file, options);
-    this.warnAboutFile(file);
+    for (const warning of listFileWarnings(file)) this.output.printWarning(warning);
     return file;
   }
 
@@ -129,16 +127,6 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
   protected async compare(session: ZooKeeperSession, root: string, file: ConfigurationFile): Promise<KeyComparison> {
     const range = { root, prefix: prefixOf(file.apps), signal: this.interruption() };
     return compareWithFile(await readConfiguration(session, range), file);
-  }
-
-  private warnAboutFile({ ambiguities, warnings }: ConfigurationFile): void {
-    for (const warning of warnings.slice(0, MAX_WARNINGS)) this.output.printWarning(warning);
-    if (warnings.length > MAX_WARNINGS)
-      this.output.printWarning(
-        `${formatCount(warnings.length - MAX_WARNINGS, 'more warning')} about this file omitted`,
-      );
-    for (const line of new Set(ambiguities.map((ambiguity) => ambiguity.line)))
-      this.output.printWarning(`Line ${line} is read as text: if it is a key, add a space after its colon`);
   }
 
   /**

@@ -1,7 +1,7 @@
 /** Connects the code that takes and holds a lock to the sessions, signals and output of a command. */
 import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
+import type { OpenSessions } from '../../servers/connection/index.js';
 import type { HolderContext } from '../../services/recipes/index.js';
-import type { ChildReport } from '../child-report.js';
 import type { CommandContext } from '../command-context.js';
 import type { Output } from '../output/output.js';
 import type { Sessions } from './sessions.js';
@@ -10,10 +10,10 @@ import type { Signals } from './signals.js';
 interface HoldingCommand
   extends Pick<HolderContext, 'interruption'>, Partial<Pick<HolderContext, 'onWait' | 'onConflict'>> {
   readonly context: CommandContext;
-  readonly sessions: Sessions;
-  readonly signals: Signals;
+  readonly sessions: OpenSessions & Pick<Sessions, 'connect'>;
+  readonly signals: Pick<Signals, 'handOver'>;
   readonly output: Output;
-  readonly childReport: ChildReport;
+  readonly childReport: HolderContext['report'];
   /** Whether to print no progress. */
   readonly isSilent?: boolean;
 }

@@ -6,7 +6,7 @@ export interface Example {
 }
 
 /** These commands cannot use `--kube`, because their containers connect to ZooKeeper by themselves. */
-const WITHOUT_KUBE = ['containers rm', 'containers run', 'lb up'];
+const WITHOUT_KUBE = ['compose up', 'containers rm', 'containers run', 'lb up'];
 /** Matches a line that starts with zkd, or with a variable for it. */
 const PLAIN_COMMAND = /^(?:[A-Z]+=\w+ )?zkd /;
 /** Matches the name of a managed ensemble, which `--kube` replaces. */

@@ -9,16 +9,13 @@ import { registryFlag } from '../../cli/flags/services/registry.js';
 import { settleFlag } from '../../cli/flags/common/settle.js';
 import { readSyncInput, type SelectedDelivery } from '../../cli/input/sync-deliveries.js';
 import { renderDelivery, renderPlannedDelivery, summarizeDelivery } from '../../cli/render/config/delivery.js';
+import { RegistryCommand } from '../../cli/base/registry-command.js';
 import {
   deliveryFailedError,
+  describeLoneProfile,
   describeOmitted,
   documentOf,
   outdatedReplicasError,
-  type SyncDocument,
-} from '../../cli/shared/delivery-errors.js';
-import { RegistryCommand } from '../../cli/base/registry-command.js';
-import {
-  describeLoneProfile,
   findNamedTargets,
   parseKey,
   hasFile,
@@ -32,6 +29,7 @@ import {
   type ReconcileRequest,
   type Skip,
   type SkippedContainer,
+  type SyncDocument,
 } from '../../services/configuration/index.js';
 import type { Engine } from '../../engine/index.js';
 import { hasReason, isInterruption, messageOf, ZkdError } from '../../errors.js';

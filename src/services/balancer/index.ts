@@ -4,12 +4,13 @@ export type { HealthCheck } from './haproxy/checks.js';
 export { describeBalancers, findNetworksToJoin, listBalancers, type BalancerSummary } from './describe.js';
 export { parseCustomLines } from './model/custom-lines.js';
 export { reconcileBalancers, type ReconcileLog } from './reconcile.js';
-export { DEFAULT_IMAGE, parseContainerName } from './model/names.js';
+export { DEFAULT_IMAGE, fallbackNameOf, parseContainerName } from './model/names.js';
 export { asBalancer, findBalancers, findEnsembleBalancers, type Balancer } from './observe.js';
 export { adviseOnFreePort } from './choose-port.js';
 export { waitForHaproxy } from './wait-for-haproxy.js';
 export { planRemoval, removalCommand, selectBalancers } from './remove.js';
 export {
+  DEFAULTS,
   MAX_SLOTS,
   MODES,
   describeRegistry,

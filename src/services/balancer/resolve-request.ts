@@ -8,7 +8,7 @@ import type { FollowedRegistry } from './model/settings.js';
 import type { UpRequest } from './up-request.js';
 
 /** The balancer as the user has described it. Settings that are undefined keep their current value. */
-export interface UpOptions extends Pick<UpRequest, 'service' | 'rivals' | 'pull' | 'timeoutMs'> {
+export interface UpOptions extends Pick<UpRequest, 'service' | 'rivals' | 'project' | 'pull' | 'timeoutMs'> {
   /** The name of the container. By default, zkd chooses it. */
   readonly name?: string;
   readonly registry: Omit<FollowedRegistry, 'id'>;

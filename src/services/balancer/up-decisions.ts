@@ -11,7 +11,7 @@ export const pickLiveSettings = (explicit: UpRequest['explicit']): Partial<LiveS
   Object.fromEntries(Object.entries(explicit).filter(([key]) => key in DEFAULTS));
 
 export function resolveCreationSettings(
-  { service, registry, explicit, network }: UpRequest,
+  { service, registry, explicit, network, project }: UpRequest,
   existing: Balancer | undefined,
   publish: Publication | undefined,
 ): CreationSettings {
@@ -22,13 +22,15 @@ export function resolveCreationSettings(
       suggestions: ['--network NAME'],
     });
   }
+  const kept = project === undefined ? old : undefined;
   return {
+    ...(project !== undefined && { project }),
     ...old,
     service,
     registry: old?.registry ?? registry,
-    publish: publish ?? old?.publish ?? null,
+    publish: publish ?? kept?.publish ?? null,
     network: desiredNetwork,
-    image: explicit.image ?? old?.image ?? DEFAULT_IMAGE,
+    image: explicit.image ?? kept?.image ?? DEFAULT_IMAGE,
   };
 }
 

@@ -13,6 +13,8 @@ export interface UpRequest {
   readonly name: string;
   readonly registry: FollowedRegistry;
   readonly rivals?: RivalAccess;
+  /** The compose project whose file describes the balancer. An omitted port or image then gets its default. */
+  readonly project?: string;
   /** The labels that mark a balancer of a temporary ensemble. */
   readonly dependentLabels?: Labels;
   /**

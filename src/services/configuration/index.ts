@@ -31,8 +31,14 @@ export {
 export { findLastingId, SealedFile } from './delivery/sealed-file.js';
 export { passOnSharedFiles, rejectContestedFiles, takeBackSharedFiles } from './delivery/shared-files.js';
 export { readStoredDeliveries } from './delivery/stored-deliveries.js';
-export { failedRollbackOf, type FailedDeliveryRollback } from './delivery/rollback.js';
 export { parseStartFile } from './delivery/parse-start-file.js';
+export {
+  deliveryFailedError,
+  describeOmitted,
+  documentOf,
+  outdatedReplicasError,
+  type SyncDocument,
+} from './delivery/delivery-errors.js';
 export { findNamedTargets } from './delivery/named-targets.js';
 export { parseFilePath, parseTarget, type NamedTarget, type TargetSelector } from './delivery/delivery-targets.js';
 export {
@@ -94,3 +100,4 @@ export const CONFIGURATION_ROOT = '/config';
 export type { Skip, SkippedContainer } from './delivery/skips.js';
 export { type StartFile, mayMissStartFiles, missingStartFilesError } from './delivery/start-files.js';
 export { describeDeniedTypes, type DeniedTypes } from './store/denied-types.js';
+export { listFileWarnings } from './formats/file-warnings.js';

@@ -61,7 +61,7 @@ export async function awaitStable(session: ZooKeeperSession, engine: Engine, req
   throw await notReadyError(session, engine, request, { summary, containers: unready, listing: check });
 }
 
-function isStable(container: ContainerDetails | undefined, latestStartMs: number): boolean {
+export function isStable(container: ContainerDetails | undefined, latestStartMs: number): boolean {
   if (container?.state !== 'running') return false;
   return effectiveHealth(container) !== null || Date.parse(container.startedAt ?? '') <= latestStartMs;
 }

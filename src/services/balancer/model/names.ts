@@ -48,18 +48,19 @@ export const GUARDED_BACKEND = 'guarded-servers';
 
 const CONTAINER_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,127}$/;
 
-/** Returns the name of a balancer whose default name another ensemble has. */
-export const fallbackNameOf = (cluster: string, service: string): string =>
-  fallbackName(cluster, balancerNameOf(service));
+/** Returns the name of a balancer of a compose project, or of one whose default name another ensemble has. */
+export const fallbackNameOf = (owner: string, service: string): string => fallbackName(owner, balancerNameOf(service));
 
 interface BalancedService {
   readonly service: string;
   readonly registry: { readonly cluster: string | null };
+  readonly project?: string;
 }
 
 /** Returns the name that a balancer would have without the fallback, or undefined if it has no fallback name. */
-export function defaultNameOf(name: string, { service, registry: { cluster } }: BalancedService): string | undefined {
-  return cluster !== null && name === fallbackNameOf(cluster, service) ? balancerNameOf(service) : undefined;
+export function defaultNameOf(name: string, { service, registry, project }: BalancedService): string | undefined {
+  const owner = project ?? registry.cluster;
+  return owner !== null && name === fallbackNameOf(owner, service) ? balancerNameOf(service) : undefined;
 }
 
 /** Returns the aliases that a balancer needs when it is connected to its network again. */

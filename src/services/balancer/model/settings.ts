@@ -59,6 +59,8 @@ export interface CreationSettings {
   readonly network: string;
   /** The image reference as the user has passed it. */
   readonly image: string;
+  /** The compose project whose file describes the balancer. */
+  readonly project?: string;
 }
 
 /** Settings that can change while the balancer runs. */

@@ -20,6 +20,8 @@ export function describeService(
     name,
     image,
     isBuilt: service.build !== undefined,
+    pullPolicy: service.pull_policy,
+    hasRestartPolicy: (service.restart ?? 'no') !== 'no',
     replicas: service.scale ?? service.deploy?.replicas ?? 1,
     dependencies: listDependencies(service),
     labels,

@@ -18,6 +18,8 @@ export interface ResourceModel {
 export interface ServiceModel {
   readonly image?: string;
   readonly build?: unknown;
+  readonly pull_policy?: string;
+  readonly restart?: string;
   readonly scale?: number;
   readonly deploy?: { readonly replicas?: number };
   readonly depends_on?: Readonly<Record<string, DependencyModel>>;

@@ -37,6 +37,8 @@ export interface ProjectService {
   /** The name of the image, also if compose builds it. */
   readonly image: string;
   readonly isBuilt: boolean;
+  readonly pullPolicy: string | undefined;
+  readonly hasRestartPolicy: boolean;
   readonly replicas: number;
   readonly dependencies: readonly Dependency[];
   /** The hash of the definition, which compose stores in a label of each container. */

@@ -31,7 +31,7 @@ import { describeRejection, readRejection, rejectionPath } from './rejections.js
 import { readStoredDeliveries, storeDelivery, type StoredDelivery } from './stored-deliveries.js';
 
 export interface StartFilesRequest {
-  /** Null for a job, whose files are not recorded. */
+  /** Null for containers that belong to no service. */
   readonly service: string | null;
   readonly files: readonly StartFile[];
   readonly roots: SourceRoots;
@@ -39,6 +39,11 @@ export interface StartFilesRequest {
   readonly after: AfterDelivery | undefined;
   readonly by: DeclaredOwner | null;
   readonly timeoutMs: number;
+  /**
+   * Whether the caller also delivers the files to the running containers. The files of containers without a service are
+   * recorded only then, because a job gets no delivery.
+   */
+  readonly isDelivered?: boolean;
 }
 
 interface StartFilesContext extends Clients {
@@ -83,6 +88,7 @@ export async function planStartFiles(
     const isRejected = outdated.length > 0 && (await warnIfRejected(planned, identity, request, context));
     if (isRejected) template = outdated[0];
     else files.push(planned);
+    if (request.isDelivered) continue;
     if (!isRejected) warnAboutRunning(planned, outdated, request, context);
     if (earlier && !replicas.some((replica) => !isUp(replica))) warnAboutSignal(planned, earlier, context);
   }
@@ -200,12 +206,12 @@ async function recordFile(
   container: ContainerDetails,
   file: PlannedFile,
   identity: EngineIdentity,
-  { service, roots, by }: StartFilesRequest,
+  { service, roots, by, isDelivered }: StartFilesRequest,
   { engine, session }: StartFilesContext,
 ): Promise<void> {
-  if (service === null) return;
+  if (service === null && !isDelivered) return;
   const { path, source, isSecret, content, after } = file;
-  await storeDelivery(engine, container, { ...file, service });
+  if (service !== null) await storeDelivery(engine, container, { ...file, service });
   // The program reads the file when it starts, so the same delivery need not notify it.
   const told = after.kind === 'command' ? null : notificationIdOf(after);
   const at = new Date().toISOString();

@@ -38,6 +38,8 @@ export interface ContainerRequest {
   /** The processes that were started under the same lock. They are killed with the container. */
   readonly tree: ProcessTree;
   readonly warn: (text: string) => void;
+  /** Starts the container in place of the engine. */
+  readonly start?: () => Promise<void>;
 }
 
 /**
@@ -103,7 +105,7 @@ async function killAbandoned(election: ElectionContext, warn: ContainerRequest['
 }
 
 export function createContainerWork(request: ContainerRequest): GuardedWork {
-  const { engine, container, engineOptions, tree, warn } = request;
+  const { engine, container, engineOptions, tree, warn, start } = request;
   const term = createTermName();
   let isRecorded = false;
   return {
@@ -129,7 +131,7 @@ export function createContainerWork(request: ContainerRequest): GuardedWork {
       await waitAtMost(ENGINE_WAIT_MS, remove().catch(ignoreError('The next leader removes the record of this term')));
     },
     start: () =>
-      startContainerWork({ engine, id: container.id, tree, term }).catch((error: unknown) => {
+      startContainerWork({ engine, id: container.id, tree, term, start }).catch((error: unknown) => {
         if (!hasCode(error, 'engine-unavailable')) throw error;
         // This ends the leadership term. The next term waits for the engine.
         return failedToStart(126, messageOf(error));
@@ -137,7 +139,7 @@ export function createContainerWork(request: ContainerRequest): GuardedWork {
   };
 }
 
-interface ContainerRun extends Pick<ContainerRequest, 'engine' | 'tree'> {
+interface ContainerRun extends Pick<ContainerRequest, 'engine' | 'tree' | 'start'> {
   readonly id: string;
   /** The record of the leader's term, if other candidates may start the same container. */
   readonly term?: string;
@@ -149,12 +151,12 @@ interface ContainerRun extends Pick<ContainerRequest, 'engine' | 'tree'> {
 
 /** Starts a container, and returns its handle. If that fails, the container is not left running. */
 export async function startContainerWork(run: ContainerRun): Promise<StartedWork> {
-  const { engine, id, createdAt } = run;
+  const { engine, id, createdAt, start } = run;
   const finished = new AbortController();
   // Subscribe to events first, because a container with --rm is removed before its exit code can be queried.
   const events = engine.events({ labels: {}, signal: finished.signal, since: createdAt });
   try {
-    await engine.startContainer(id);
+    await (start ? start() : engine.startContainer(id));
   } catch (error) {
     finished.abort();
     // The container may have started even though the response was lost.

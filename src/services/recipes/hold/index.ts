@@ -1,6 +1,13 @@
 /** What a job needs to run its container under a lock. The module's own index loads most of this only on demand. */
 export type { AcquiredLock } from './acquire.js';
-export { failedToStart, startContainerWork, type ContainerRequest } from './container-work.js';
+export {
+  awaitNotRunning,
+  checkLeaderContainer,
+  createContainerWork,
+  failedToStart,
+  startContainerWork,
+  type ContainerRequest,
+} from './container-work.js';
 export type { GuardedWork, HolderVariables, StartedWork } from './guarded-work.js';
 export type { HolderContext } from './holder-context.js';
 export { lockLostError } from './lost-error.js';

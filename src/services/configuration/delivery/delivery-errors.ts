@@ -1,15 +1,11 @@
-/** The errors of `config sync` for a delivery that has not reached all of its containers. */
-import { hasCode, hasReason, ZkdError } from '../../errors.js';
-import { formatCount } from '../../runtime/text/plural.js';
-import { uniqueSuggestions } from '../../runtime/text/suggestion.js';
-import {
-  failedRollbackOf,
-  hasFile,
-  type DeliveryOutcome,
-  type FailedDeliveryRollback,
-  type Skip,
-  type TargetSelector,
-} from '../../services/configuration/index.js';
+/** The errors for a delivery that has not reached all of its containers. */
+import { hasCode, hasReason, ZkdError } from '../../../errors.js';
+import { formatCount } from '../../../runtime/text/plural.js';
+import { uniqueSuggestions } from '../../../runtime/text/suggestion.js';
+import { hasFile, type DeliveryOutcome } from './container-update.js';
+import type { TargetSelector } from './delivery-targets.js';
+import { failedRollbackOf, type FailedDeliveryRollback } from './rollback.js';
+import type { Skip } from './skips.js';
 
 export interface SyncDocument {
   readonly container: string;

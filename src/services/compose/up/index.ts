@@ -1,0 +1,6 @@
+/** Brings a compose project to what its file says. */
+export { checkProject } from './check.js';
+export type { ProjectUpRequest } from './context.js';
+export { provideImages } from './images.js';
+export { planProjectUp, previewWithoutZooKeeper } from './plan.js';
+export type { ProjectChanges, ServiceChange } from './result.js';
