@@ -118,6 +118,7 @@ const ON_MANAGED_ENSEMBLE: readonly Row[] = [
 const EXEMPTIONS: Readonly<Record<string, string>> = {
   'cluster:unpack': 'It turns a backup into a local folder, and has no target.',
   'compose:down': 'It runs docker compose, so test/e2e/compose/zookeeper.test.ts has its bystanders.',
+  'compose:up': 'It runs docker compose, so test/e2e/compose/up.test.ts has a second project.',
   'remote:add': 'It changes only the file of remotes.',
   'remote:rm': 'It changes only the file of remotes.',
   ui: 'It needs a socket, which tests on fakes cannot open.',

@@ -215,7 +215,15 @@ const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
  * Neither has `cluster unpack` (see cluster/unpack.test.ts). The `compose` commands run docker compose, which needs a
  * real engine (see test/e2e/compose/).
  */
-const TESTED_ELSEWHERE = ['cluster:query', 'cluster:unpack', 'compose:down', 'remote:add', 'remote:rm', 'ui'];
+const TESTED_ELSEWHERE = [
+  'cluster:query',
+  'cluster:unpack',
+  'compose:down',
+  'compose:up',
+  'remote:add',
+  'remote:rm',
+  'ui',
+];
 
 interface ManifestCommand {
   readonly changes: boolean | readonly string[];

@@ -1,5 +1,15 @@
 /** Plans the balancer in `x-zkd.balancer`. Unlike with `lb up`, a setting that the file omits gets its default. */
-import { DEFAULTS, fallbackNameOf, findRegistryBalancers, planBalancer, type UpOptions } from '../../balancer/index.js';
+import { hasReason, ZkdError } from '../../../errors.js';
+import {
+  DEFAULTS,
+  fallbackNameOf,
+  findBalancers,
+  findRegistryBalancers,
+  planBalancer,
+  planRemoval,
+  type Balancer,
+  type UpOptions,
+} from '../../balancer/index.js';
 import { balancerNameOf } from '../../registry/index.js';
 import type { ProjectService } from '../project/index.js';
 import { registeredNameOf, type ProjectUpContext, type ProjectUpRequest } from './context.js';
@@ -10,47 +20,71 @@ export interface BalancerPlan {
   readonly apply: () => Promise<BalancerChange>;
 }
 
+type NamedOptions = UpOptions & { readonly name: string };
+
 /** Returns undefined if the service has no balancer. Rejects like `planBalancer`. */
 export async function planServiceBalancer(
   service: ProjectService,
-  { project, pull }: ProjectUpRequest,
+  { project, zookeeper, pull }: ProjectUpRequest,
   context: ProjectUpContext,
 ): Promise<BalancerPlan | undefined> {
   const registeredName = registeredNameOf(service);
   if (!service.balancer || registeredName === undefined) return undefined;
-  const { registry, rivals, timeoutMs, observer } = context;
+  const { engine, session, registry, rivals, timeoutMs } = context;
   const { explicit, certificate = null } = service.balancer;
   const network = service.networks.find((name) => name === project.defaultNetwork) ?? service.networks[0];
   // The number of slots only grows.
   const { slots: _, ...defaults } = DEFAULTS;
-  const name = await chooseName(project.name, registeredName, context);
-  const options: UpOptions = {
-    service: registeredName,
-    name,
-    project: project.name,
-    registry,
-    rivals,
-    settings: { ...defaults, network, ...explicit },
-    certificate,
-    pull,
-    timeoutMs,
-  };
-  const onWait = (other: string): void => observer.warn(`Waiting for another zkd lb up: ${other}`);
-  const plan = await planBalancer(options, { ...context, onWait });
-  const toChange = (outcome: Awaited<ReturnType<typeof plan.apply>>): BalancerChange => {
-    const publish = 'balancer' in outcome ? outcome.balancer.publish : null;
-    return { name, service: registeredName, publish, plan: outcome.plan };
-  };
-  return { preview: async () => toChange(await plan.preview()), apply: async () => toChange(await plan.apply()) };
+  const [all, followers] = await Promise.all([findBalancers(engine), findRegistryBalancers(session, engine, context)]);
+  const current = followers.filter(({ creation }) => creation.registry.root === context.root);
+  const name = chooseName(project.name, registeredName, current);
+  const settings = { ...defaults, network, ...explicit };
+  const identity = { service: registeredName, name, project: project.name, registry, rivals };
+  const options: NamedOptions = { ...identity, settings, certificate, pull, timeoutMs };
+  const own = all.find((balancer) => balancer.name === name && balancer.creation.project === project.name);
+  const isCurrent = current.some((balancer) => balancer.name === name);
+  // The user may have selected another ZooKeeper by mistake, but the file says for certain which one it has.
+  if (own && !isCurrent && zookeeper.kind !== 'external') return planMove(own, options, context);
+  return planUpdate(options, context);
 }
 
 /** Keeps the balancer that `lb up` has created for the service before the file described it. */
-async function chooseName(project: string, service: string, context: ProjectUpContext): Promise<string> {
+function chooseName(project: string, service: string, balancers: readonly Balancer[]): string {
   const ownName = fallbackNameOf(project, service);
-  const followers = await findRegistryBalancers(context.session, context.engine, context);
-  if (followers.some(({ name }) => name === ownName)) return ownName;
-  const earlier = followers.find(
-    ({ name, creation }) => name === balancerNameOf(service) && creation.registry.root === context.root,
-  );
-  return earlier?.name ?? ownName;
+  const names = balancers.filter(({ creation }) => creation.service === service).map(({ name }) => name);
+  return [ownName, balancerNameOf(service)].find((name) => names.includes(name)) ?? ownName;
+}
+
+async function planUpdate(options: NamedOptions, context: ProjectUpContext): Promise<BalancerPlan> {
+  const { name, service } = options;
+  const onWait = (other: string): void => context.observer.warn(`Waiting for another zkd lb up: ${other}`);
+  // The advice of `lb up` names its flags.
+  const pointToFile = (error: unknown): never => {
+    if (!(error instanceof ZkdError) || !hasReason(error, 'port-taken', 'image-unavailable')) throw error;
+    const key = hasReason(error, 'port-taken') ? 'publish' : 'image';
+    throw error.with({ suggestions: [`Change x-zkd.balancer.${key} of "${service}", and run the command again`] });
+  };
+  const plan = await planBalancer(options, { ...context, onWait }).catch(pointToFile);
+  const toChange = (outcome: Awaited<ReturnType<typeof plan.apply>>): BalancerChange => {
+    const publish = 'balancer' in outcome ? outcome.balancer.publish : null;
+    return { name, service, publish, plan: outcome.plan };
+  };
+  return {
+    preview: async () => toChange(await plan.preview()),
+    apply: () => plan.apply().then(toChange, pointToFile),
+  };
+}
+
+/** A balancer cannot change its registry, so one that follows the project's former ZooKeeper is created again. */
+function planMove(balancer: Balancer, options: NamedOptions, context: ProjectUpContext): BalancerPlan {
+  const { name, service } = options;
+  return {
+    preview: async () => ({ name, service, publish: null, plan: [`replace container ${name} (registry)`] }),
+    async apply() {
+      const removal = await planRemoval(context.engine, balancer, { force: true });
+      await removal.apply();
+      const creation = await planUpdate(options, context);
+      return creation.apply();
+    },
+  };
 }

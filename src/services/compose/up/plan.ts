@@ -36,7 +36,7 @@ export async function planProjectUp(
     planKeys(request, context),
     Promise.all(planningBalancers),
   ]);
-  const orphans = await findOrphans(request.project, services.observed, context.engine);
+  const orphans = await findOrphans(request.project, services.observed, context.engine, context);
   const plan = { ...services, keys, balancers: new Map(balancers), orphans };
   return {
     async preview() {
