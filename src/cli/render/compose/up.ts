@@ -26,7 +26,7 @@ export function renderProjectChanges(changes: ProjectChanges, isDryRun: boolean)
   );
   const balancers = changes.balancers.flatMap(({ name, publish, plan }) => {
     const address = publish === null ? '' : `, at ${publish}`;
-    return plan.length === 0 ? `${name}: up to date${address}` : describe(name, `updated${address}`, plan);
+    return plan.length === 0 ? `${name}: up to date${address}` : describe(name, `deployed${address}`, plan);
   });
   const orphans = changes.orphans
     .filter(({ removed }) => removed)
