@@ -21,9 +21,11 @@ export function renderProjectChanges(changes: ProjectChanges, isDryRun: boolean)
     isDryRun ? [`${subject}: would be ${outcome}`, ...indent(steps)] : [`${subject}: ${outcome}`];
   const keySteps = changes.keys.map(({ key, action }) => `${action === 'deleted' ? 'remove' : 'set'} ${key}`);
   const keys = keySteps.length > 0 ? describe(formatCount(keySteps.length, 'key'), 'changed', keySteps) : [];
-  const services = changes.services.flatMap(({ service, action, reason, plan }) =>
-    action === 'none' ? `${service}: up to date` : describe(service, `${PAST_TENSES[action]}, because ${reason}`, plan),
-  );
+  const services = changes.services.flatMap(({ service, action, reason, interrupted, plan }) => {
+    if (action === 'none') return `${service}: up to date`;
+    const steps = interrupted ? [...plan, 'The service is interrupted, and there is no rollback.'] : plan;
+    return describe(service, `${PAST_TENSES[action]}, because ${reason}`, steps);
+  });
   const balancers = changes.balancers.flatMap(({ name, publish, plan }) => {
     const address = publish === null ? '' : `, at ${publish}`;
     return plan.length === 0 ? `${name}: up to date${address}` : describe(name, `deployed${address}`, plan);
