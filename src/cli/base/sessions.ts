@@ -49,6 +49,7 @@ interface SessionsOptions {
 /** The settings of one connection that differ from the flags. */
 interface ConnectionSettings {
   readonly timeoutMs?: number;
+  readonly sessionTimeoutMs?: number;
   readonly isSuperUser?: boolean;
 }
 
@@ -200,7 +201,7 @@ export class Sessions extends OpenSessions {
       isSuperUser: isSuperUser && target.side === FIRST_SIDE,
       needsTls,
       mayBeReadOnly: flags['read-only'],
-      sessionTimeoutMs: flags['session-timeout'],
+      sessionTimeoutMs: settings.sessionTimeoutMs ?? flags['session-timeout'],
       timeoutMs,
     });
   }

@@ -5,9 +5,11 @@ import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { CONFIGURATION_ROOT_VARIABLE, parseConfigurationRoot } from '../../cli/flags/config/configuration.js';
 import { noAgentFlag } from '../../cli/flags/services/agent.js';
+import { HOLDER_SESSION_TIMEOUT } from '../../cli/flags/sessions/hold.js';
 import { readInput } from '../../cli/flags/znode/znode.js';
 import { renderProjectChanges } from '../../cli/render/compose/up.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { parseDurationMs } from '../../runtime/text/quantities.js';
 import { advice } from '../../runtime/text/suggestion.js';
 import { OpenSessions } from '../../servers/connection/index.js';
 import { declareSelf } from '../../servers/sessions/index.js';
@@ -133,7 +135,10 @@ Run it again after every change. A registered service is replaced one replica at
     const childReport = { failureFields: {}, isStarted: false };
     const signal = this.interruption();
     const own = new OpenSessions();
-    const connect = async () => own.open(await this.sessions.connection(), { signal });
+    const sessionTimeoutMs = this.invocation.isSet('session-timeout')
+      ? undefined
+      : parseDurationMs(HOLDER_SESSION_TIMEOUT);
+    const connect = async () => own.open(await this.sessions.connection({ sessionTimeoutMs }), { signal });
     const sessions = Object.assign(own, { connect });
     const signals = { handOver: () => signal.throwIfAborted() };
     return createHolder({ context, sessions, signals, output, childReport, interruption: () => signal });

@@ -14,6 +14,7 @@ export {
   MAX_SLOTS,
   MODES,
   describeRegistry,
+  formatPublication,
   identityOf,
   parseCheckHost,
   parseCheckPath,

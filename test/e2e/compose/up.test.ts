@@ -59,7 +59,7 @@ describe('compose up', () => {
     otherPort = portOf(second);
     expect([await get(port), await get(otherPort)]).toEqual(['v1 hello', 'v1 other']);
     const { cluster } = await fetchStatus(shop.name);
-    expect(await startJava(cluster.connect ?? '').list('Object', 'api')).toHaveLength(2);
+    expect(await startJava(cluster.connect).list('Object', 'api')).toHaveLength(2);
   });
 
   it('only runs the migration if nothing has changed, and leaves nothing for docker compose to recreate', async () => {

@@ -5,6 +5,7 @@ import {
   fallbackNameOf,
   findBalancers,
   findRegistryBalancers,
+  formatPublication,
   planBalancer,
   planRemoval,
   type Balancer,
@@ -42,10 +43,10 @@ export async function planServiceBalancer(
   const identity = { service: registeredName, name, project: project.name, registry, rivals };
   const options: NamedOptions = { ...identity, settings, certificate, pull, timeoutMs };
   const own = all.find((balancer) => balancer.name === name && balancer.creation.project === project.name);
-  const isCurrent = current.some((balancer) => balancer.name === name);
+  const existing = current.find((balancer) => balancer.name === name);
   // The user may have selected another ZooKeeper by mistake, but the file says for certain which one it has.
-  if (own && !isCurrent && zookeeper.kind !== 'external') return planMove(own, options, context);
-  return planUpdate(options, context);
+  if (own && !existing && zookeeper.kind !== 'external') return planMove(own, options, context);
+  return planUpdate(options, existing, context);
 }
 
 /** Keeps the balancer that `lb up` has created for the service before the file described it. */
@@ -55,7 +56,11 @@ function chooseName(project: string, service: string, balancers: readonly Balanc
   return [ownName, balancerNameOf(service)].find((name) => names.includes(name)) ?? ownName;
 }
 
-async function planUpdate(options: NamedOptions, context: ProjectUpContext): Promise<BalancerPlan> {
+async function planUpdate(
+  options: NamedOptions,
+  existing: Balancer | undefined,
+  context: ProjectUpContext,
+): Promise<BalancerPlan> {
   const { name, service } = options;
   const onWait = (other: string): void => context.observer.warn(`Waiting for another zkd lb up: ${other}`);
   // The advice of `lb up` names its flags.
@@ -65,8 +70,10 @@ async function planUpdate(options: NamedOptions, context: ProjectUpContext): Pro
     throw error.with({ suggestions: [`Change x-zkd.balancer.${key} of "${service}", and run the command again`] });
   };
   const plan = await planBalancer(options, { ...context, onWait }).catch(pointToFile);
+  const published = existing?.creation.publish;
+  const currentAddress = published ? formatPublication(published) : null;
   const toChange = (outcome: Awaited<ReturnType<typeof plan.apply>>): BalancerChange => {
-    const publish = 'balancer' in outcome ? outcome.balancer.publish : null;
+    const publish = 'balancer' in outcome ? outcome.balancer.publish : currentAddress;
     return { name, service, publish, plan: outcome.plan };
   };
   return {
@@ -83,7 +90,7 @@ function planMove(balancer: Balancer, options: NamedOptions, context: ProjectUpC
     async apply() {
       const removal = await planRemoval(context.engine, balancer, { force: true });
       await removal.apply();
-      const creation = await planUpdate(options, context);
+      const creation = await planUpdate(options, undefined, context);
       return creation.apply();
     },
   };

@@ -1,4 +1,4 @@
-/** Gives the containers of a service the files of `x-zkd.config`: new ones before their start, and running ones after. */
+/** Writes the files of `x-zkd.config` into new containers before their start, and delivers them to running ones. */
 import type { ContainerSummary } from '../../../engine/index.js';
 import { withCleanUp } from '../../../runtime/async/clean-up.js';
 import { readDeclaration } from '../../../servers/sessions/index.js';
@@ -50,6 +50,7 @@ export class ServiceFiles {
   /** Returns whether one of the running containers lacks the file of the stored keys. */
   async isOutdated(file: StartFile, running: readonly ContainerSummary[]): Promise<boolean> {
     const previews = await Promise.all((await this.#plan(file, running)).map((delivery) => delivery.preview()));
+    if (previews.some(({ outdated }) => outdated.length > 0)) return true;
     return previews.some(({ outcomes }) => outcomes.some(({ outcome }) => outcome !== 'unchanged'));
   }
 

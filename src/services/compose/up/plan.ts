@@ -3,6 +3,7 @@ import type { Engine } from '../../../engine/index.js';
 import type { ChangePlan } from '../../../runtime/change.js';
 import { settleAll } from '../../../runtime/async/settle-all.js';
 import { compare } from '../../../runtime/compare.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 import { fallbackNameOf } from '../../balancer/index.js';
 import { observeProject } from '../project/index.js';
 import { planService } from '../replicas/index.js';
@@ -98,12 +99,17 @@ async function applyPlan(
   await removeOrphans(removed.first ?? [], context);
   const turns = new NetworkTurns(request.compose, context.engine);
   const balancers: BalancerChange[] = [];
+  const current = new Set(plan.plans.filter(([, { action }]) => action === 'none').map(([{ name }]) => name));
+  // These checks run while the services wait for their dependencies.
+  const idleBalancers = new Map([...current].map((name) => [name, findIdle(plan.balancers.get(name))]));
   const services = await runInOrder(applications, async (service) => {
     context.signal.throwIfAborted();
     await awaitDependencies(service, project, context);
     const before = plan.observed.containers.get(service.name) ?? [];
-    const change = await updateService(service, before, { ...request, compose: turns.composeFor(service) }, context);
-    const balancer = await plan.balancers.get(service.name)?.apply();
+    const known = { before, isCurrent: current.has(service.name), hasNewKeys: keys.length > 0 };
+    const change = await updateService(service, known, { ...request, compose: turns.composeFor(service) }, context);
+    const idle = change.action === 'none' ? await idleBalancers.get(service.name) : undefined;
+    const balancer = idle ?? (await plan.balancers.get(service.name)?.apply());
     if (balancer) balancers.push(balancer);
     return change;
   });
@@ -111,4 +117,10 @@ async function applyPlan(
   await removeOrphans(removed.last ?? [], context);
   balancers.sort((a, b) => compare(a.name, b.name));
   return { keys, services, balancers, orphans: report(plan.orphans, request) };
+}
+
+/** Describes the balancer if it needs no change. */
+async function findIdle(balancer: BalancerPlan | undefined): Promise<BalancerChange | undefined> {
+  const preview = await balancer?.preview().catch(ignoreError('The update of the balancer reports what is wrong'));
+  return preview?.plan.length === 0 ? preview : undefined;
 }

@@ -15,7 +15,7 @@ export interface ServiceChange {
 export interface BalancerChange {
   readonly name: string;
   readonly service: string;
-  /** The published address and port. Null if there is none, and in a dry run. */
+  /** The published address and port. A dry run has the current ones. */
   readonly publish: string | null;
   readonly plan: readonly string[];
 }

@@ -17,7 +17,7 @@ async function trace(services: ProjectService[], failing?: string): Promise<stri
     if (name === failing) throw new Error(`${name} has failed`);
     events.push(`end ${name}`);
   };
-  await runInOrder(services, task).catch((error: Error) => events.push(error.message));
+  await runInOrder(services, task).catch((error: unknown) => events.push((error as Error).message));
   return events;
 }
 
