@@ -368,7 +368,7 @@ async function expectRejection(id: string, line: string): Promise<void> {
 
 const CHANGING_WITH_SESSION = idsWhere(
   ({ changes, flags }) => Boolean(changes) && flags['auth-file']?.env !== undefined,
-);
+).filter((id) => !id.startsWith('compose:'));
 /** Without --network, these commands take the ensemble from ZKD_CLUSTER, because they need its network. */
 const NETWORK = '--network zkd-zk';
 const SESSION_LINES: Readonly<Record<string, string>> = {

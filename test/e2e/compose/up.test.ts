@@ -4,7 +4,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { compileJavaServices } from '../../support/clients/discovery.js';
 import { startLoad } from '../../support/clients/keep-alive-load.js';
-import type { TestProject } from '../../support/compose-project.js';
+import { createProject, type TestProject } from '../../support/compose-project.js';
 import { docker, failureOf, fetchStatus, IMAGE, useEnsembles } from '../../support/scenario.js';
 import {
   createShop,
@@ -102,6 +102,16 @@ describe('compose up', () => {
     expect(result.exitCode, result.stderr).toBe(7);
     expect(result.stderr).toContain('"/locks/migrate" is held');
     expect(await other.compose('logs', 'migrate')).not.toContain('has run');
+  });
+
+  it('changes nothing on a protected remote without a confirmation', async () => {
+    const project = await createProject(ensembles, { services: { db: IDLE } });
+    const { cluster } = await fetchStatus(shop.name);
+    const env = { XDG_CONFIG_HOME: project.folder };
+    await project.zkd(['remote', 'add', 'prod', '--connect', cluster.connect, '--protect'], { env });
+    const result = await project.zkd(['compose', 'up', '--cluster', 'prod', '--no-agent'], { env });
+    expect(result).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('is protected') as string });
+    expect(await project.compose('ps', '--all', '--quiet')).toBe('');
   });
 
   it('reports what has left the file, and removes it with --remove-orphans, but no inactive service', async () => {
