@@ -31,7 +31,7 @@ export interface OpenedProject {
 
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** A command spreads `ComposeCommand.flags` into its own. To start ZooKeeper, it also needs `--yes` and `--no-agent`. */
+/** A command spreads `ComposeCommand.flags` into its own. Starting ZooKeeper needs `--yes` and `--no-agent`. */
 export abstract class ComposeCommand<Result extends object> extends DeploymentCommand<Result> {
   static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'conflict'];
   // For its manifest, oclif stops collecting static properties at the first base class that has none.
@@ -98,8 +98,7 @@ export abstract class ComposeCommand<Result extends object> extends DeploymentCo
       showPlan: (steps) => this.output.printInfo(steps.join('\n')),
       timeoutMs: this.#flags.timeout,
       pull: this.context.env['ZKD_PULL'] === 'never' ? 'never' : 'missing',
-      openFile: (file) =>
-        openComposeFor({ files: [file], projectName: project.name, profiles: [], envFiles: [] }),
+      openFile: (file) => openComposeFor({ files: [file], projectName: project.name, profiles: [], envFiles: [] }),
       connect: (timeoutMs) => this.#session(timeoutMs),
     };
     return zookeeper.kind === 'managed' ? startEnsemble(start) : startOwnService(zookeeper.services, start);

@@ -1,5 +1,11 @@
 /** The rules by which the agent leaves a container alone. Commands that select replicas apply them too. Pure. */
-import { isInProjectOf, memberClusterOf, networkName } from '../../../cluster/index.js';
+import {
+  findProjectOfEnsemble,
+  isInProjectOf,
+  memberClusterOf,
+  networkName,
+  projectEnsembleName,
+} from '../../../cluster/index.js';
 import type { ContainerDetails, ContainerSummary } from '../../../engine/index.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import type { SessionOptions, ZooKeeperSession } from '../../../zookeeper/index.js';
@@ -7,6 +13,7 @@ import { networksOf } from '../ownership/identify.js';
 import { hasKnownServers, ownershipOf, type RegistryIdentity } from '../ownership/identity.js';
 import { describeOtherScope, readOwner, type Scope } from '../ownership/owner.js';
 import type { AdvertiseMode } from './advertise.js';
+import { composeProjectOf } from './compose.js';
 import { findFilterMismatch, type ContainerFilter } from './container-filter.js';
 import { namedServices, SERVICE_LABEL } from './labels.js';
 
@@ -52,12 +59,37 @@ export function findExclusion(
     return { cause: `it belongs to ${owner}`, override: 'use "zkd containers register" with --service and --port' };
   const { advertise = 'network', network } = rules;
   if (advertise !== 'network' || network !== undefined || namedServices(container).length === 0) return undefined;
+  const project = findOtherProject(container, rules, list);
+  if (project !== undefined)
+    return {
+      cause: `it belongs to compose project "${project}", which does not use this ZooKeeper`,
+      override: `set the label ${SERVICE_LABEL.network}`,
+    };
   const cluster = findEnsembleOfOnlyNetwork(container, rules, list);
   if (cluster === undefined) return undefined;
   return {
     cause: `it is only on the network of ensemble "${cluster}"`,
     override: `set the label ${SERVICE_LABEL.network}=${networkName(cluster)}`,
   };
+}
+
+/**
+ * Returns the container's compose project if that has an ensemble of its own, or if the selected ensemble belongs to
+ * another project. This says nothing if a label selects a network, or if the container shares one with a member.
+ */
+function findOtherProject(
+  container: ContainerSummary,
+  selected: RegistryIdentity,
+  list: ListContainers,
+): string | undefined {
+  const project = composeProjectOf(container.labels);
+  if (project === undefined || container.labels[SERVICE_LABEL.network] || !hasKnownServers(selected)) return undefined;
+  const containers = list();
+  const selectedProject = findProjectOfEnsemble(containers, selected.cluster);
+  const hasOwnEnsemble = findProjectOfEnsemble(containers, projectEnsembleName(project)) === project;
+  if (selectedProject === project || (selectedProject === undefined && !hasOwnEnsemble)) return undefined;
+  const members = containers.filter(({ labels }) => selected.cluster && memberClusterOf(labels) === selected.cluster);
+  return members.some(({ networkMode }) => networksOf(container).includes(networkMode)) ? undefined : project;
 }
 
 /** Returns why the agent's filter excludes a container, or why an automatic agent does not take it. */

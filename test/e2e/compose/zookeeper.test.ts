@@ -1,0 +1,191 @@
+/** Tests which ZooKeeper a compose project gets, and what `compose down` removes. */
+import { describe, expect, it } from 'vitest';
+import { createProject, type TestProject } from '../../support/compose-project.js';
+import { docker, failureOf, IMAGE, useEnsembles, type FailureDocument } from '../../support/scenario.js';
+
+const ensembles = useEnsembles();
+
+const CLUSTER = { size: 1, image: IMAGE, clientPort: 'auto' };
+const IDLE = { image: IMAGE, entrypoint: ['sleep', 'infinity'], init: true };
+const worker = (service: string) => ({ ...IDLE, labels: { 'zkd.service': service, 'zkd.port': 'none' } });
+const SERVER = { image: IMAGE, init: true, environment: { ZOO_ADMINSERVER_ENABLED: 'false' } };
+
+/** Runs a command line that has to succeed. */
+async function run(project: TestProject, line: string): Promise<{ stdout: string; stderr: string }> {
+  const result = await project.zkd(line.split(' '));
+  expect(result.exitCode, `${line}\n${result.stderr}`).toBe(0);
+  return result;
+}
+
+const fail = async (project: TestProject, line: string, env = {}): Promise<FailureDocument> =>
+  failureOf(await project.zkd([...line.split(' '), '--json'], { env }));
+
+async function listServices(project: TestProject): Promise<string[]> {
+  const { stdout } = await run(project, 'containers ls --docker . --json');
+  return (JSON.parse(stdout) as { containers: { service: string }[] }).containers.map(({ service }) => service).sort();
+}
+
+/** Returns the names of the containers, networks and volumes that are named after the project. */
+async function listResources({ name }: TestProject): Promise<string[]> {
+  const { engine } = ensembles;
+  const all = await Promise.all([engine.listContainers({}), engine.listNetworks({}), engine.listVolumes({})]);
+  const names = all.flat().map((resource) => resource.name);
+  return names.filter((each) => each.includes(name)).sort();
+}
+
+/** Runs the command at the end of the suggestion that contains `part`. */
+async function follow(project: TestProject, { suggestions }: FailureDocument, part: string): Promise<void> {
+  const suggestion = suggestions.find((text) => text.includes(part)) ?? '';
+  const [program, ...args] = suggestion.slice(suggestion.indexOf(part)).split(' ');
+  await (program === 'docker' ? docker(...args) : run(project, args.join(' ')));
+}
+
+const idOf = (container: string): Promise<string> => docker('inspect', '--format', '{{.Id}}', container);
+
+describe('a project with x-zkd.cluster', () => {
+  it('gets an ensemble and an agent of its own, and keeps its data until "down --volumes"', async () => {
+    const project = await createProject(ensembles, {
+      'x-zkd': { cluster: CLUSTER },
+      services: {
+        api: { ...worker('api'), networks: ['back'], volumes: ['files:/files'] },
+        tool: { ...IDLE, profiles: ['tools'] },
+      },
+      networks: { back: {}, default: { labels: { team: 'shop' } } },
+      volumes: { files: {} },
+    });
+    const { name } = project;
+    expect(await fail(project, 'compose up --cluster other')).toMatchObject({ exitCode: 2 });
+    expect(await fail(project, 'compose down', { ZKD_CLUSTER: 'other' })).toMatchObject({ exitCode: 2 });
+    expect(await listResources(project)).toEqual([]);
+
+    await Promise.all([run(project, 'compose up'), run(project, 'compose up')]);
+    const labels = await docker('inspect', '--format', '{{json .Config.Labels}}', `zkd-${name}-1`);
+    expect(JSON.parse(labels)).toMatchObject({ 'zkd.project': name, 'zkd.schema': '9' });
+    expect(labels).not.toContain('com.docker.compose');
+    const network = await idOf(`${name}_default`);
+    await project.compose('--profile', 'tools', 'up', '--detach');
+    expect(await idOf(`${name}_default`)).toBe(network);
+    await project.compose('exec', 'tool', 'bash', '-c', ': </dev/tcp/zookeeper/2181');
+    await run(project, 'znode create /kept yes --docker .');
+
+    const bystander = ['--name', `${name}-bystander`, '--network', `${name}_default`, '--entrypoint', 'sleep'];
+    await docker('run', '-d', ...bystander, '-l', 'zkd.service=other', '-l', 'zkd.port=none', IMAGE, 'infinity');
+    const neighbour = await createProject(ensembles, { services: { api: worker('api') } });
+    await neighbour.compose('up', '--detach');
+    await run(project, 'containers agent --stop --docker .');
+    const { stderr: withoutAgent } = await run(project, 'containers ls api --docker .');
+    expect(withoutAgent).toContain(`zkd cluster start ${name}`);
+    expect(withoutAgent).not.toContain(neighbour.name);
+    await run(project, `cluster start ${name}`);
+    expect(await listServices(project)).toEqual(['api']);
+    await docker('rm', '--force', '--volumes', `${name}-bystander`);
+
+    await docker('kill', `zkd-${name}-1`);
+    await run(project, 'compose down');
+    const memberVolumes = ['conf', 'data', 'datalog'].map((kind) => `zkd-${name}-1-${kind}`);
+    expect(await listResources(project)).toEqual([`${name}_files`, ...memberVolumes].sort());
+    await run(project, 'compose up');
+    expect((await run(project, 'znode get /kept --docker .')).stdout).toBe('yes');
+
+    const before = await listResources(project);
+    expect((await run(project, 'compose down --volumes --dry-run')).stdout).toContain(`remove volume ${name}_files`);
+    expect(await listResources(project)).toEqual(before);
+    // This is the state after a `down` that was killed halfway.
+    await project.compose('down', '--volumes');
+    await run(project, 'compose down --volumes');
+    expect(await listResources(project)).toEqual([]);
+    expect(JSON.parse((await run(project, 'compose down --json')).stdout)).toMatchObject({ changed: false });
+  });
+
+  it('leaves an ensemble of that name alone if it has not created it', async () => {
+    const { cluster } = await ensembles.share(1);
+    const project = await createProject(ensembles, { 'x-zkd': { cluster: CLUSTER }, services: { api: IDLE } });
+    const member = await idOf(`zkd-${cluster.name}-1`);
+    for (const command of ['up', 'down --volumes'])
+      expect(await fail(project, `compose ${command} -p ${cluster.name}`)).toMatchObject({ exitCode: 4 });
+    expect(await idOf(`zkd-${cluster.name}-1`)).toBe(member);
+  });
+});
+
+describe('a project with its own ZooKeeper', () => {
+  it('keeps that server running after a change, and moves to an ensemble only with its data', async () => {
+    const project = await createProject(ensembles, { services: { api: worker('api'), zookeeper: SERVER } });
+    const server = `${project.name}-zookeeper-1`;
+    expect(await fail(project, 'compose up', { ZKD_CLUSTER: 'other' })).toMatchObject({ exitCode: 2 });
+    await run(project, 'compose up');
+    expect(await listServices(project)).toEqual(['api']);
+    await run(project, 'znode create /kept yes --docker .');
+
+    const id = await idOf(server);
+    await project.write({ services: { api: worker('api'), zookeeper: { ...SERVER, labels: { changed: 'yes' } } } });
+    const { stderr } = await run(project, 'compose up');
+    expect(stderr).toContain('docker compose up --detach --no-deps zookeeper');
+    expect(stderr).not.toContain('Started an agent');
+    expect(await idOf(server)).toBe(id);
+    expect((await run(project, 'compose down --dry-run')).stderr).toContain('/data and /datalog on anonymous volumes');
+
+    await project.write({ 'x-zkd': { cluster: CLUSTER }, services: { api: worker('api') } });
+    const whileRunning = await fail(project, 'compose up');
+    expect(whileRunning).toMatchObject({ exitCode: 12, details: { containers: [server] } });
+    await follow(project, whileRunning, 'docker stop');
+    expect(await fail(project, 'compose up')).toMatchObject({ exitCode: 12 });
+    expect(await project.compose('ps', '--quiet')).toBe('');
+    await follow(project, whileRunning, 'zkd cluster restore');
+    await follow(project, whileRunning, 'zkd compose up');
+    expect((await run(project, 'znode get /kept --docker .')).stdout).toBe('yes');
+    expect(await listServices(project)).toEqual(['api']);
+
+    await run(project, 'compose down --volumes');
+    expect(await listResources(project)).toEqual([server]);
+  });
+
+  it('finds its data in a named volume after "down", and asks before it starts without it', async () => {
+    const zookeeper = { ...SERVER, volumes: ['data:/data', 'logs:/datalog'] };
+    const volumes = { data: {}, logs: {} };
+    const project = await createProject(ensembles, { services: { api: worker('api'), zookeeper }, volumes });
+    const { name } = project;
+    await run(project, 'compose up');
+    expect((await run(project, 'compose down')).stderr).not.toContain('anonymous');
+    expect(await listResources(project)).toEqual([`${name}_data`, `${name}_logs`]);
+    expect(JSON.parse((await run(project, `containers agent --stop --docker ${name}/ --json`)).stdout)).toMatchObject({
+      changed: false,
+    });
+
+    await project.write({ 'x-zkd': { cluster: CLUSTER }, services: { api: worker('api') } });
+    const details = { volumes: [`${name}_data`, `${name}_logs`] };
+    expect(await fail(project, 'compose up')).toMatchObject({ exitCode: 12, details });
+    await run(project, 'compose up --yes');
+    await run(project, 'compose up');
+  });
+});
+
+describe('a project without a ZooKeeper', () => {
+  it("uses the usual target, cannot take another project's name, and removes only its own part", async () => {
+    const { cluster } = await ensembles.share(1);
+    const target = `--cluster ${cluster.name}`;
+    const api = {
+      ...IDLE,
+      image: 'zkd/haproxy:2.6',
+      entrypoint: [
+        'perl',
+        '-MIO::Socket',
+        '-e',
+        '$s = IO::Socket::INET->new(LocalPort => 8080, Listen => 99); 1 while $s->accept'.replaceAll('$', '$$$$'),
+      ],
+      stop_signal: 'SIGTERM',
+      labels: { 'zkd.service': 'shared', 'zkd.port': '8080' },
+      'x-zkd': { balancer: { mode: 'tcp', image: 'zkd/haproxy:2.6' } },
+    };
+    const file = { services: { api }, networks: { default: { name: cluster.network, external: true } } };
+    const [first, second] = await Promise.all([createProject(ensembles, file), createProject(ensembles, file)]);
+    await run(first, `compose up ${target}`);
+    expect(await fail(second, `compose up ${target}`)).toMatchObject({ exitCode: 4, details: { service: 'shared' } });
+    expect(await listResources(second)).toEqual([]);
+    expect(JSON.parse((await run(second, 'compose down --json')).stdout)).toMatchObject({ changed: false });
+
+    const { stdout } = await run(first, `compose down --volumes --json ${target}`);
+    const removed = { balancers: [expect.any(String)], containers: [`${first.name}-api-1`], networks: [] };
+    expect(JSON.parse(stdout)).toMatchObject(removed);
+    await run(first, `cluster status ${cluster.name}`);
+  });
+});
