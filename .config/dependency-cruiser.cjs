@@ -27,7 +27,7 @@ const LAYERS = {
   'src/operations': ['runbook', 'backup|disk|doctor|history', 'data|top'],
   'src/services': ['compose', 'status', 'deployment', 'recipes', 'configuration', 'serving', 'balancer', 'registry'],
   'src/services/balancer': ['haproxy', 'servers', 'model'],
-  'src/services/compose': ['down|status|up', 'replicas|zookeeper', 'project'],
+  'src/services/compose': ['status', 'down|up', 'replicas|zookeeper', 'project'],
   'src/services/configuration': ['delivery', 'files', 'templates', 'formats', 'store'],
   'src/services/recipes': ['hold', 'inspect'],
   'src/services/registry': ['detached|replicas', 'agent', 'records', 'ownership'],

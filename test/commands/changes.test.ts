@@ -22,7 +22,7 @@ const READING = [
   'lock:wait znode:wait znode:watch',
   // Each line of the shell is one of the commands in these lists.
   'znode:shell',
-  'remote:ls',
+  'compose:status remote:ls',
   'znode:quota:get',
 ].flatMap((line) => line.split(' '));
 

@@ -19,6 +19,7 @@ import {
 import type { AgentPresence } from '../../services/registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { composeSelectionOf, projectFlags } from '../flags/compose/project.js';
+import { rejectOnWindows } from '../native-windows.js';
 import type { StartContext, ZooKeeperStart } from '../shared/project-zookeeper.js';
 import { selectProjectTarget } from '../target/project-target.js';
 import { DeploymentCommand } from './deployment-command.js';
@@ -49,6 +50,7 @@ export abstract class ComposeCommand<Result extends object> extends DeploymentCo
   /** Reads the project, and selects its ZooKeeper. Rejects with `usage` if a flag or a variable selects another. */
   protected openProject(): Promise<OpenedProject> {
     return this.#project.get(async () => {
+      rejectOnWindows(this.context.platform, '"zkd compose"', 'shell');
       const openComposeFor = await this.#composeOpener();
       const compose = openComposeFor(composeSelectionOf(this.input));
       const project = await readProject(compose);

@@ -10,12 +10,14 @@ import {
   readServicesStatus,
   unknownStatus,
   type OpenRegistry,
+  type ServiceProblem,
   type ServicesStatus,
 } from '../../services/status/index.js';
 import { formatConnectString } from '../../zookeeper/index.js';
 import type { AgentHost } from '../agent/agent-host.js';
 import { ensembleTargetWithLogin, withChroot } from '../agent/ensemble-target.js';
 import { listRegistries, type ServiceRegistry } from '../agent/service-registries.js';
+import type { Output } from '../output/output.js';
 import { renderStatus } from '../render/cluster/cluster.js';
 import { renderServicesStatus } from '../render/services/status.js';
 import { findEnsembleAgents } from '../target/ensemble-agents.js';
@@ -45,11 +47,15 @@ export async function withServices(
 ): Promise<StatusResult & ServicesStatus<string>> {
   const isDown = status.cluster.members.every(({ serves }) => serves === false);
   const found = isDown ? unknownStatus('no member is serving') : await readEnsembleServices(query, host);
-  const problems = found.problems.map((problem) => {
-    const [fix = null] = problem.fix === null ? [] : host.output.suggestions.render([problem.fix]);
+  const problems = withRenderedFixes(found.problems, host.output);
+  return { ...status, ...found, problems, healthy: status.healthy && problems.length === 0 };
+}
+
+export function withRenderedFixes(problems: readonly ServiceProblem[], output: Output): ServiceProblem<string>[] {
+  return problems.map((problem) => {
+    const [fix = null] = problem.fix === null ? [] : output.suggestions.render([problem.fix]);
     return { ...problem, fix };
   });
-  return { ...status, ...found, problems, healthy: status.healthy && problems.length === 0 };
 }
 
 export const renderWithServices: StatusRenderer = (status, layout) => {

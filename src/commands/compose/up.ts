@@ -3,16 +3,14 @@ import { ComposeCommand } from '../../cli/base/compose-command.js';
 import { createHolder } from '../../cli/base/holder.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
-import { CONFIGURATION_ROOT_VARIABLE, parseConfigurationRoot } from '../../cli/flags/config/configuration.js';
 import { noAgentFlag } from '../../cli/flags/services/agent.js';
 import { HOLDER_SESSION_TIMEOUT } from '../../cli/flags/sessions/hold.js';
-import { readInput } from '../../cli/flags/znode/znode.js';
 import { renderProjectChanges } from '../../cli/render/compose/up.js';
+import { readKeysRequest, withRegistry } from '../../cli/shared/project-input.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
 import { advice } from '../../runtime/text/suggestion.js';
 import { OpenSessions } from '../../servers/connection/index.js';
-import { declareSelf } from '../../servers/sessions/index.js';
 import {
   checkProject,
   planProjectUp,
@@ -21,14 +19,7 @@ import {
   type ProjectChanges,
   type ProjectUpRequest,
 } from '../../services/compose/up/index.js';
-import {
-  CONFIGURATION_ROOT,
-  listFileWarnings,
-  parseFile,
-  type ConfigurationFile,
-} from '../../services/configuration/index.js';
 import type { HolderContext } from '../../services/recipes/index.js';
-import { formatConnectString } from '../../zookeeper/index.js';
 
 interface ComposeUpResult extends ProjectChanges {
   readonly project: string;
@@ -81,23 +72,13 @@ Run it again after every change. A registered service is replaced one replica at
   }): Promise<ProjectUpRequest> {
     const { env } = this.context;
     const opened = await this.openProject();
-    const { configFile } = opened.project;
     return {
       ...opened,
-      keys: configFile === undefined ? undefined : await this.#readKeys(configFile),
-      configurationRoot: parseConfigurationRoot(env[CONFIGURATION_ROOT_VARIABLE] || CONFIGURATION_ROOT),
+      ...(await readKeysRequest(opened.project, this.context, this.output)),
       builds: flags.build,
       pull: env['ZKD_PULL'] === 'never' ? 'never' : 'missing',
       removesOrphans: flags['remove-orphans'],
-      declaration: declareSelf(env),
     };
-  }
-
-  async #readKeys(path: string): Promise<ConfigurationFile> {
-    const limit = { label: 'The file of x-zkd.config', maxKilobytes: 16 * 1024 };
-    const file = await parseFile(await readInput(path, this.context.stdin, limit), path, {});
-    for (const warning of listFileWarnings(file)) this.output.printWarning(warning);
-    return file;
   }
 
   /** Provides the images and starts ZooKeeper. Both run at once, unless compose provides ZooKeeper's image. */
@@ -111,16 +92,9 @@ Run it again after every change. A registered service is replaced one replica at
   }
 
   async #converge(request: ProjectUpRequest): Promise<ProjectChanges> {
-    const [context, target] = await Promise.all([this.deploymentContext(), this.targets.first()]);
-    const registry = {
-      cluster: context.cluster ?? null,
-      connect: target.kind === 'ensemble' ? null : formatConnectString(target.connect),
-      remote: this.targets.selection.remote?.name,
-      root: context.root,
-    };
+    const context = await withRegistry(await this.deploymentContext(), this.targets);
     const plan = await planProjectUp(request, {
       ...context,
-      registry,
       engineOptions: this.agentHost.engineOptions,
       createHolder: () => this.#createHolder(),
       ensureAgent: () => this.ensureProjectAgent(),

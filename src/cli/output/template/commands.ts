@@ -10,6 +10,7 @@ const DOCUMENT_COMMANDS: readonly string[] = [
   'cluster query',
   'cluster status',
   'cluster wait',
+  'compose status',
   'config export',
   'config get',
   'containers diff',

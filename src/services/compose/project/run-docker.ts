@@ -23,15 +23,15 @@ export async function runDocker(args: readonly string[], options: DockerOptions)
   const locale = env['LC_ALL'] === undefined ? ['-u', 'LC_ALL'] : [`LC_ALL=${env['LC_ALL']}`];
   const guarded = new GuardedProcess(['env', ...locale, 'docker', ...engineFlags(engine.endpoint), ...args], { env });
   const { child } = guarded;
-  let stdout = '';
-  let stderr = '';
-  child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
+  const stdout: string[] = [];
+  const stderr: string[] = [];
+  child.stdout.setEncoding('utf8').on('data', (text: string) => stdout.push(text));
+  child.stderr.setEncoding('utf8').on('data', (text: string) => stderr.push(text));
   child.stdin.destroy();
   using listener = addAbortListener(signal, () => void guarded.stop());
   await once(child, 'close');
   signal.throwIfAborted();
-  return { hasSucceeded: child.exitCode === 0, stdout, stderr };
+  return { hasSucceeded: child.exitCode === 0, stdout: stdout.join(''), stderr: stderr.join('') };
 }
 
 /** Returns the flags with which docker selects this engine. A context also has certificates and a builder. */

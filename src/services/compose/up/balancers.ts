@@ -13,7 +13,7 @@ import {
 } from '../../balancer/index.js';
 import { balancerNameOf } from '../../registry/index.js';
 import type { ProjectService } from '../project/index.js';
-import { registeredNameOf, type ProjectUpContext, type ProjectUpRequest } from './context.js';
+import { registeredNameOf, type BalancerContext, type ProjectUpRequest } from './context.js';
 import type { BalancerChange } from './result.js';
 
 export interface BalancerPlan {
@@ -26,8 +26,8 @@ type NamedOptions = UpOptions & { readonly name: string };
 /** Returns undefined if the service has no balancer. Rejects like `planBalancer`. */
 export async function planServiceBalancer(
   service: ProjectService,
-  { project, zookeeper, pull }: ProjectUpRequest,
-  context: ProjectUpContext,
+  { project, zookeeper, pull }: Pick<ProjectUpRequest, 'project' | 'zookeeper' | 'pull'>,
+  context: BalancerContext,
 ): Promise<BalancerPlan | undefined> {
   const registeredName = registeredNameOf(service);
   if (!service.balancer || registeredName === undefined) return undefined;
@@ -59,7 +59,7 @@ function chooseName(project: string, service: string, balancers: readonly Balanc
 async function planUpdate(
   options: NamedOptions,
   existing: Balancer | undefined,
-  context: ProjectUpContext,
+  context: BalancerContext,
 ): Promise<BalancerPlan> {
   const { name, service } = options;
   const onWait = (other: string): void => context.observer.warn(`Waiting for another zkd lb up: ${other}`);
@@ -83,7 +83,7 @@ async function planUpdate(
 }
 
 /** A balancer cannot change its registry, so one that follows the project's former ZooKeeper is created again. */
-function planMove(balancer: Balancer, options: NamedOptions, context: ProjectUpContext): BalancerPlan {
+function planMove(balancer: Balancer, options: NamedOptions, context: BalancerContext): BalancerPlan {
   const { name, service } = options;
   return {
     preview: async () => ({ name, service, publish: null, plan: [`replace container ${name} (registry)`] }),

@@ -24,8 +24,13 @@ export interface ProjectUpRequest {
   readonly declaration: Buffer;
 }
 
-export interface ProjectUpContext extends DeploymentContext {
+export type KeysRequest = Pick<ProjectUpRequest, 'keys' | 'configurationRoot' | 'declaration'>;
+
+export interface BalancerContext extends DeploymentContext {
   readonly registry: UpOptions['registry'];
+}
+
+export interface ProjectUpContext extends BalancerContext {
   readonly engineOptions: EndpointOptions;
   /** Returns a holder with sessions of its own, because the release of a lock closes them. */
   readonly createHolder: () => HolderContext;

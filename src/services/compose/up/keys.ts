@@ -12,14 +12,15 @@ import {
   withLineOfKey,
   type ChangedKey,
 } from '../../configuration/index.js';
-import type { ProjectUpContext, ProjectUpRequest } from './context.js';
+import type { DeploymentContext } from '../../deployment/index.js';
+import type { KeysRequest } from './context.js';
 
 export interface KeysPlan {
   readonly changed: readonly ChangedKey[];
   readonly apply: () => Promise<readonly ChangedKey[]>;
 }
 
-export async function planKeys(request: ProjectUpRequest, context: ProjectUpContext): Promise<KeysPlan> {
+export async function planKeys(request: KeysRequest, context: DeploymentContext): Promise<KeysPlan> {
   const { keys: file, configurationRoot: root, declaration } = request;
   if (!file) return { changed: [], apply: async () => [] };
   const { session, signal } = context;

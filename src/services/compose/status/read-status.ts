@@ -1,0 +1,67 @@
+/** Reads the status of a project. This changes nothing, and starts no agent. */
+import type { ActionContext } from '../../../action-context.js';
+import { COMPOSE_LABEL, type Engine } from '../../../engine/index.js';
+import type { ProcessCheck } from '../../registry/index.js';
+import { readServicesStatus, unknownStatus, type ServicesStatus } from '../../status/index.js';
+import { findResourceDrift, observeProject, type Project } from '../project/index.js';
+import { findOrphans, type BalancerContext, type KeysRequest } from '../up/index.js';
+import type { ProjectZooKeeper } from '../zookeeper/index.js';
+import { compareService, type ProjectDifference } from './compare-services.js';
+import { compareBalancer, compareEnsemble, compareKeys } from './compare-settings.js';
+
+export interface ServingZooKeeper {
+  readonly context: BalancerContext;
+  /** Whether all members are healthy. */
+  readonly isHealthy: boolean;
+  readonly isRunning: ProcessCheck;
+}
+
+export interface ProjectStatusRequest extends KeysRequest {
+  readonly project: Project;
+  readonly zookeeper: ProjectZooKeeper;
+  /** Or else why ZooKeeper cannot be read. */
+  readonly serving: ServingZooKeeper | string;
+}
+
+export interface ProjectStatus extends ServicesStatus {
+  readonly differences: readonly ProjectDifference[];
+}
+
+export async function readProjectStatus(request: ProjectStatusRequest, context: ActionContext): Promise<ProjectStatus> {
+  const { project, zookeeper, serving } = request;
+  const comparing = compareResources(project, context.engine);
+  if (typeof serving === 'string') return { ...unknownStatus(serving), differences: await comparing };
+  const [services, ...differences] = await Promise.all([
+    readOwnServices(project, serving),
+    serving.isHealthy && zookeeper.kind === 'managed'
+      ? compareEnsemble(project, serving.context.timeoutMs, context)
+      : [],
+    comparing,
+    compareKeys(request, serving.context),
+    ...project.services.map((service) => compareBalancer(service, request, serving.context)),
+  ]);
+  return { ...services, differences: differences.flat() };
+}
+
+function readOwnServices(project: Project, { context, isRunning }: ServingZooKeeper): Promise<ServicesStatus> {
+  const { engine, session, root, signal } = context;
+  const names = project.services.flatMap(({ registeredNames }) => registeredNames);
+  return readServicesStatus({
+    engine,
+    registries: [{ session, root, identity: context }],
+    selects: (name, containers) =>
+      names.includes(name) || containers.some(({ labels }) => labels[COMPOSE_LABEL.project] === project.name),
+    isRunning,
+    signal,
+  });
+}
+
+async function compareResources(project: Project, engine: Engine): Promise<ProjectDifference[]> {
+  const [observed, drift] = await Promise.all([observeProject(project, engine), findResourceDrift(project, engine)]);
+  const orphans = await findOrphans(project, observed, engine);
+  return [
+    ...drift.map(({ kind, name }) => ({ service: null, message: `the ${kind} "${name}" has another definition` })),
+    ...project.services.flatMap((service) => compareService(service, observed)),
+    ...orphans.map(({ kind, name }) => ({ service: null, message: `the ${kind} "${name}" has left the file` })),
+  ];
+}
