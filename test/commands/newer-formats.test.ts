@@ -14,7 +14,7 @@ describe('a balancer of a newer zkd', () => {
   let world: BalancerWorld;
   beforeEach(async () => {
     world = await createBalancerWorld();
-    const labels = { 'zkd.schema': '2', 'zkd.role': 'balancer' };
+    const labels = { 'zkd.schema': '3', 'zkd.role': 'balancer' };
     await world.engine.createContainer({ name: 'zkd-lb-web', image: 'haproxy:2.6', labels });
   });
 
@@ -28,7 +28,7 @@ describe('a balancer of a newer zkd', () => {
     expect(exitCode).toBe(12);
     expect(document['error']).toMatchObject({
       message: `Balancer "zkd-lb-web" ${MESSAGE}`,
-      details: { version: '2', known: '1' },
+      details: { version: '3', known: '2' },
     });
     expect(world.container().id).toBe(container);
   });

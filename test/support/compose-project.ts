@@ -33,7 +33,7 @@ export async function createProject(ensembles: Ensembles, file?: object | string
   const name = ensembles.name();
   const parent = await mkdtemp(join(tmpdir(), 'zkd-compose-'));
   const folder = join(parent, name);
-  const env = { DOCKER_CONFIG: join(parent, 'docker') };
+  const env = { DOCKER_CONFIG: join(parent, 'docker'), ZKD_PULL: 'never' };
   await mkdir(folder);
   await mkdir(join(env.DOCKER_CONFIG, 'cli-plugins'), { recursive: true });
   await symlink(COMPOSE, join(env.DOCKER_CONFIG, 'cli-plugins/docker-compose'));

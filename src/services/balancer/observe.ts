@@ -4,7 +4,7 @@ import type { ContainerSummary, Engine } from '../../engine/index.js';
 import type { ZkdError } from '../../errors.js';
 import { newerFormatError } from '../../runtime/stored-format.js';
 import type { Certificate, CertificateSummary } from './model/certificate.js';
-import { CONFIGURATION_FILE, FOLDER, LABEL, MEMORY_FILE, ROLE, SCHEMA, successorName } from './model/names.js';
+import { CONFIGURATION_FILE, FOLDER, LABEL, MEMORY_FILE, PROJECT_SCHEMA, ROLE, successorName } from './model/names.js';
 import {
   identityOf,
   readCreationSettings,
@@ -56,7 +56,8 @@ export function asBalancer(container: ContainerSummary): Balancer | undefined {
  */
 export function newerBalancerError({ name, labels }: ContainerSummary): ZkdError | undefined {
   if (labels[LABEL.role] !== ROLE) return undefined;
-  return newerFormatError(`Balancer "${name}"`, { version: labels[LABEL.schema], known: SCHEMA }, { balancer: name });
+  const versions = { version: labels[LABEL.schema], known: PROJECT_SCHEMA };
+  return newerFormatError(`Balancer "${name}"`, versions, { balancer: name });
 }
 
 /** Reads a balancer's configuration and memory file; a missing file is empty. Works for stopped containers too. */

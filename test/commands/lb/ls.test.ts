@@ -43,7 +43,7 @@ describe('lb ls', () => {
     await world.engine.createContainer({
       name: 'later',
       image: 'web:1',
-      labels: { 'zkd.role': 'balancer', 'zkd.schema': '2' },
+      labels: { 'zkd.role': 'balancer', 'zkd.schema': '3' },
     });
     await world.run('rm', ['web', '--force']);
     const { stderr } = await world.run('ls', []);

@@ -4,8 +4,10 @@ import { joinPath } from '../../../zookeeper/index.js';
 import { invalidValue } from '../../../errors.js';
 import { balancerNameOf, fallbackName } from '../../registry/index.js';
 
-/** Version of the format of the labels. zkd does not touch balancers with another version. */
+/** Version of the format of the labels. zkd does not touch balancers with a version that it does not know. */
 export const SCHEMA = '1';
+/** The version for the balancer of a compose project, whose name and alias an older zkd would not recognize. */
+export const PROJECT_SCHEMA = '2';
 /** Version of the format of `CONFIGURATION_FILE`. Unlike a label, that file changes in an existing container. */
 export const CONFIGURATION_VERSION = 2;
 export const ROLE = 'balancer';

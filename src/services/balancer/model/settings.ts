@@ -9,7 +9,7 @@ import { parseIdentity, type RegistryIdentity } from '../../registry/index.js';
 import { parseStoredObject } from '../../../runtime/stored-format.js';
 import { isCertificateSummary, type CertificateSummary } from './certificate.js';
 import { isCustomLineList, type CustomLine } from './custom-lines.js';
-import { LABEL, ROLE, SCHEMA } from './names.js';
+import { LABEL, PROJECT_SCHEMA, ROLE, SCHEMA } from './names.js';
 
 export const MODES = ['http', 'tcp'] as const;
 export type Mode = (typeof MODES)[number];
@@ -156,7 +156,8 @@ export function parseCheckStatus(input: string): string {
 }
 
 export function balancerLabels(settings: CreationSettings): Labels {
-  return { [LABEL.schema]: SCHEMA, [LABEL.role]: ROLE, [LABEL.balancer]: JSON.stringify(settings) };
+  const schema = settings.project === undefined ? SCHEMA : PROJECT_SCHEMA;
+  return { [LABEL.schema]: schema, [LABEL.role]: ROLE, [LABEL.balancer]: JSON.stringify(settings) };
 }
 
 /**
@@ -164,7 +165,8 @@ export function balancerLabels(settings: CreationSettings): Labels {
  * Returns undefined if the container is not a balancer, or has another format version.
  */
 export function readCreationSettings({ labels }: Pick<ContainerSummary, 'labels'>): CreationSettings | undefined {
-  if (labels[LABEL.role] !== ROLE || labels[LABEL.schema] !== SCHEMA) return undefined;
+  const schema = labels[LABEL.schema];
+  if (labels[LABEL.role] !== ROLE || (schema !== SCHEMA && schema !== PROJECT_SCHEMA)) return undefined;
   const value = parseJson(labels[LABEL.balancer] ?? '');
   return isCreationSettings(value) ? value : undefined;
 }

@@ -307,8 +307,11 @@ describe('settings of a balancer', () => {
     const labels = balancerLabels(creation);
     expect(Object.keys(labels).sort()).toEqual(['zkd.balancer', 'zkd.role', 'zkd.schema']);
     expect(readCreationSettings({ labels })).toEqual(creation);
+    const ofProject = balancerLabels({ ...creation, project: 'shop' });
+    expect([labels['zkd.schema'], ofProject['zkd.schema']]).toEqual(['1', '2']);
+    expect(readCreationSettings({ labels: ofProject })).toEqual({ ...creation, project: 'shop' });
     const otherLabels: Record<string, string>[] = [
-      { 'zkd.schema': '2' },
+      { 'zkd.schema': '3' },
       { 'zkd.role': 'participant' },
       { 'zkd.balancer': '{}' },
       { 'zkd.balancer': 'x' },
