@@ -1,8 +1,7 @@
 /** Runs HAProxy in a container in front of a registered service. Commands and other modules import only from here. */
-export { expiryWarning, parseCertificate, type Certificate } from './model/certificate.js';
+export { expiryWarning, type Certificate } from './model/certificate.js';
 export type { HealthCheck } from './haproxy/checks.js';
 export { describeBalancers, findNetworksToJoin, listBalancers, type BalancerSummary } from './describe.js';
-export { parseCustomLines } from './model/custom-lines.js';
 export { reconcileBalancers, type ReconcileLog } from './reconcile.js';
 export { DEFAULT_IMAGE, fallbackNameOf, parseContainerName } from './model/names.js';
 export { asBalancer, findBalancers, findEnsembleBalancers, type Balancer } from './observe.js';
@@ -11,7 +10,6 @@ export { waitForHaproxy } from './wait-for-haproxy.js';
 export { planRemoval, removalCommand, selectBalancers } from './remove.js';
 export {
   DEFAULTS,
-  MAX_SLOTS,
   MODES,
   describeRegistry,
   formatPublication,

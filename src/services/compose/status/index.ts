@@ -1,3 +1,3 @@
 /** Checks the services of a compose project, and compares the project with its file. */
 export type { ProjectDifference } from './compare-services.js';
-export { readProjectStatus, type ProjectStatus, type ServingZooKeeper } from './read-status.js';
+export { readProjectStatus, type ServingZooKeeper } from './read-status.js';
