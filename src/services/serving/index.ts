@@ -44,4 +44,4 @@ export type { HealthTimeout } from './health-wait.js';
 export { isNotReady } from './not-ready-error.js';
 export { nextName } from './next-name.js';
 export { awaitRegistered } from './await-registered.js';
-export { awaitCondition, type AwaitedCondition } from './await-condition.js';
+export { awaitCondition } from './await-condition.js';

@@ -1,6 +1,5 @@
 /** Flags of commands that wait for a lock or for leadership, and hold it. */
 import { boolean, custom, option } from '@oclif/core/flags';
-import { ZkdError } from '../../../errors.js';
 import { parseSignal } from '../../../runtime/process/signal-number.js';
 import { parseWholeNumber } from '../../../runtime/text/quantities.js';
 import type { ContenderKind, LockRequest } from '../../../services/recipes/index.js';

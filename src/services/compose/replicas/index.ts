@@ -2,5 +2,5 @@
 export { convergeService } from './converge.js';
 export { prepareJobContainer, type JobContainer } from './job.js';
 export { planService } from './plan-service.js';
-export type { ServiceInput, ServicePlan } from './plan.js';
+export type { ServicePlan } from './plan.js';
 export { removeOrphan } from './remove.js';

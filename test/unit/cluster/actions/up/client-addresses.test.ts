@@ -30,7 +30,7 @@ async function worldWith(settings: ExplicitSettings): Promise<World> {
 }
 
 /** Returns the error, after checking that the command has saved and changed nothing. */
-async function expectRefusal(world: World, settings: ExplicitSettings) {
+async function expectRejection(world: World, settings: ExplicitSettings) {
   const before = await world.inventory();
   const error = await failureOf(up(world, settings));
   expect(error.code).toBe('refused');
@@ -45,7 +45,7 @@ describe('an ensemble of ZooKeeper 3.10', () => {
     [{ size: 1, growable: true }, ALIAS, '--alias zookeeper'],
     [{}, SECURE, '--secure'],
   ])('with %j refuses %j, and suggests a restore', async (shape, change, flags) => {
-    const { suggestions } = await expectRefusal(await worldWith({ ...ON_3_10, ...shape }), change);
+    const { suggestions } = await expectRejection(await worldWith({ ...ON_3_10, ...shape }), change);
     expect(suggestions.join('\n')).toContain(`zkd cluster restore zk.tar.gz zk-new ${flags}`);
   });
 
@@ -66,7 +66,7 @@ describe('an upgrade to ZooKeeper 3.10', () => {
 
   it('cannot start a conversion to TLS, and the suggested order works', async () => {
     const world = await worldWith({});
-    const { suggestions } = await expectRefusal(world, { ...ON_3_10, ...SECURE });
+    const { suggestions } = await expectRejection(world, { ...ON_3_10, ...SECURE });
     expect(suggestions.join('\n')).toMatch(/up zk --secure\n.*up zk --image zookeeper:3.10$/);
     await up(world, SECURE);
     expect((await up(world, ON_3_10)).cluster).toMatchObject({ security: 'secure', ...ON_3_10 });
@@ -77,7 +77,7 @@ describe('an upgrade to ZooKeeper 3.10', () => {
     await up(world, SECURE, true);
     await up(world, ON_3_10);
     expect(world.progressLines.join('\n')).toContain('cannot finish the conversion');
-    await expectRefusal(world, SECURE);
+    await expectRejection(world, SECURE);
   });
 });
 
