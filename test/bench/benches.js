@@ -1,5 +1,6 @@
 // All benchmarks by name, in the order in which they run. Each returns one comparison or a list of them.
 import { backupBenches } from './backup.js';
+import { composeUpBenches } from './compose-up.js';
 import { configBenches } from './config.js';
 import { deliveryBenches } from './delivery.js';
 import { distantBenches } from './distant.js';
@@ -43,6 +44,7 @@ export function allBenches({ image, zkdScript, ...options }) {
   const context = { ensemble, zkd, zkdScript, rounds, image, nodes };
   const topics = [
     ensembleBenches,
+    composeUpBenches,
     secureBenches,
     swarmBenches,
     backupBenches,

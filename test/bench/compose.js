@@ -12,12 +12,13 @@ import { timeProcess } from './measure.js';
 const IDS = [1, 2, 3];
 const KINDS = ['conf', 'data', 'datalog'];
 
+export const INSTALLED_COMPOSE = join(SETUP_CACHE, 'docker-compose/bin/docker-compose');
+
 /**
  * Returns the command line of a working docker compose, from bin/setup or from the machine. Throws if there is none.
  */
 function findCompose() {
-  const installed = join(SETUP_CACHE, 'docker-compose/bin/docker-compose');
-  const candidates = [[installed], ['docker', 'compose'], ['docker-compose']];
+  const candidates = [[INSTALLED_COMPOSE], ['docker', 'compose'], ['docker-compose']];
   const found = candidates.find(([file, ...baseArgs]) => spawnSync(file, [...baseArgs, 'version']).status === 0);
   if (!found) throw new Error('there is no docker compose to measure against: bin/setup --with-tests brings one');
   return found;
@@ -36,7 +37,8 @@ const TUNED = {
   member: { mem_limit: '512m', tmpfs: ['/logs:uid=1000,gid=1000'] },
 };
 
-function projectOf(name, image, ports, tuning) {
+/** Returns the compose file with the three members. */
+export function projectOf(name, image, ports, tuning) {
   const host = (id) => `${name}-${id}`;
   const member = (id) => ({
     image,

@@ -1,21 +1,20 @@
 // Measures how soon after the engine's event a container's record is created or deleted, one pass of the agent over
 // many containers, and listing many records. The ensemble has three members, which is zkd's default, and the containers
 // have a minimal image. The delay of the engine's own event is measured for the same container start.
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { listenToEngine, call } from './bare-engine.js';
+import { buildHttpImage, HTTP_IMAGE } from './http-image.js';
 import { findKazoo } from './kazoo.js';
 import { compare, compareSeveral, median, timeProcess } from './measure.js';
 import { openSession, parseConnectString } from '../../dist/zookeeper/index.js';
 
 const HOSTS = '127.0.0.1:24181,127.0.0.1:24182,127.0.0.1:24183';
-const IMAGE = 'zkdbench/http';
 const NETWORK = 'zkd-zkdbench';
 /** How much later than the engine's event the record may change. */
 const ALLOWED_MS = 20;
@@ -29,11 +28,11 @@ export function registryBenches({ ensemble, rounds, zkdScript }) {
   const zkd = (...args) => timeProcess(process.execPath, [zkdScript, 'containers', ...args], env);
 
   const within = async (work) => {
-    makeImage();
+    buildHttpImage();
     const containerIds = [];
     const create = async (name, labels) => {
       const { Id } = await call('POST', `/containers/create?name=${name}`, {
-        Image: IMAGE,
+        Image: HTTP_IMAGE,
         Labels: labels,
         HostConfig: { NetworkMode: NETWORK },
       });
@@ -136,20 +135,6 @@ export function registryBenches({ ensemble, rounds, zkdScript }) {
         }
       }),
   };
-}
-
-function makeImage() {
-  const folder = mkdtempSync(join(tmpdir(), 'zkd-bench.'));
-  const source = fileURLToPath(new URL('../support/http-server/server.c', import.meta.url));
-  try {
-    execFileSync('gcc', ['-static', '-O2', '-s', '-pthread', '-o', join(folder, 'server'), source]);
-    const tar = execFileSync('tar', ['--create', '--directory', folder, 'server']);
-    execFileSync('docker', ['import', '--change', 'ENTRYPOINT ["/server"]', '--change', 'EXPOSE 80', '-', IMAGE], {
-      input: tar,
-    });
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
 }
 
 /** Calls the engine, and returns the milliseconds until it reports the event and until the record has changed. */

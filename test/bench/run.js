@@ -55,7 +55,7 @@ async function measure(name, { zkdScript, env }) {
 
 function amount(value, unit) {
   if (unit === 'ms' && value >= 10_000) return `${(value / 1000).toFixed(1)} s`;
-  return `${value.toFixed(value < 10 ? 1 : 0)} ${unit}`;
+  return `${value.toFixed(value < 10 && !Number.isInteger(value) ? 1 : 0)} ${unit}`;
 }
 
 const printRow = (...cells) => console.log(`| ${cells.join(' | ')} |`.replaceAll('|  ', '| '));
