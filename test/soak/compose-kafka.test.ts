@@ -16,8 +16,8 @@ import { KafkaPage, readKafkaBlocks } from '../support/scenarios/kafka-page.js';
 const ensembles = useEnsembles();
 const POLL = { timeout: 240_000, interval: 2000 };
 
-/** Starts ZooKeeper without volumes and a broker with one, and sends messages. */
-async function startShop(size: number, chroot: string, restart = 'no') {
+/** Starts ZooKeeper and a broker, and sends messages. Only with `namesData` does a server have a named volume. */
+async function startShop(size: number, chroot: string, restart = 'no', namesData = false) {
   const kafka = await createKafka(1);
   const { address, folder } = kafka.broker(1);
   await kafka.configure([
@@ -28,6 +28,8 @@ async function startShop(size: number, chroot: string, restart = 'no') {
     'zookeeper.session.timeout.ms=40000',
   ]);
   const servers = await defineServers(ensembles, 'official', size);
+  const dataVolumes = namesData ? Object.keys(servers) : [];
+  for (const name of dataVolumes) servers[name] = { ...servers[name], volumes: [`${name}:/data`] };
   const addresses = Object.keys(servers).map((service, index) => `${service}:${index + 1}2181`);
   const broker = {
     image: IMAGE,
@@ -45,9 +47,10 @@ async function startShop(size: number, chroot: string, restart = 'no') {
   };
   const user = await ComposeUser.start(ensembles.name(), {
     services: { ...servers, kafka: broker },
-    volumes: { messages: {} },
+    volumes: Object.fromEntries(['messages', ...dataVolumes].map((name) => [name, {}])),
   });
   const { client } = kafka;
+  const container = `${user.name}-kafka-1`;
   const waitForBroker = () => user.zkd(`znode wait ${chroot}/controller`);
   await waitForBroker();
   await client.create('orders', [[1], [1]]);
@@ -61,8 +64,28 @@ async function startShop(size: number, chroot: string, restart = 'no') {
       await expect.poll(() => client.findMissing(topic), KAFKA_POLL).toEqual([]);
     expect((await user.askDoctor()).checks.find(({ id }) => id === 'applications')?.status).toBe('pass');
   }
+
+  /** Follows the doctor's last step with the page that it names, and checks that the data outlives the containers. */
+  async function finishRestore(step: string | undefined): Promise<void> {
+    expect(step).toContain('kafka.md');
+    const page = await KafkaPage.open({ kafka, name: user.name, chroot });
+    const [, list = ''] = readKafkaBlocks('Brokers in containers');
+    const python = await buildPythonImage(ensembles);
+    await page.run(list.replace('kafka1 kafka2 kafka3', container).replace('python:3-slim', python));
+    await page.run(
+      `unset ZKD_CLUSTER; python3 reconcile.py --chroot "$CHROOT" ${container}.json -- --docker=${user.name}`,
+    );
+    await user.follow(step);
+    await expectAllMessages();
+    const tool = `docker exec ${container} ${kafka.folder}/bin/kafka-configs.sh`;
+    await page.run(`sh release-topics.sh --bootstrap-server kafka:9092 --kafka-configs '${tool}'`);
+
+    await user.compose('down --timeout 120');
+    await user.up();
+    await expectAllMessages();
+  }
   const waitForLine = (text: string) => expect.poll(() => user.compose('logs kafka'), POLL).toContain(text);
-  return { kafka, user, broker, container: `${user.name}-kafka-1`, expectAllMessages, waitForLine };
+  return { kafka, user, broker, container, expectAllMessages, finishRestore, waitForLine };
 }
 
 /** Leaves the volumes of a project with another Kafka cluster. The restart puts its id into a snapshot. */
@@ -111,7 +134,7 @@ describe('a broker in a compose project gets all its messages back', { timeout: 
   ])(
     'after "compose down" with $size servers and $otherProjects other projects',
     async ({ size, chroot, restart, otherProjects }) => {
-      const { kafka, user, container, expectAllMessages, waitForLine } = await startShop(size, chroot, restart);
+      const { kafka, user, finishRestore, waitForLine } = await startShop(size, chroot, restart);
       // The last member writes a snapshot, and then misses a topic if there are others.
       await user.compose(`restart --no-deps zk${size}`);
       await user.zkd('cluster wait');
@@ -133,23 +156,24 @@ describe('a broker in a compose project gets all its messages back', { timeout: 
       expect(await user.compose('ps --services --status running')).not.toContain('kafka');
       await user.zkd('cluster wait');
       await user.zkd(`znode get ${chroot}/config/topics/later`);
-
-      expect(start).toContain('kafka.md');
-      const page = await KafkaPage.open({ kafka, name: user.name, chroot });
-      const [, list = ''] = readKafkaBlocks('Brokers in containers');
-      const python = await buildPythonImage(ensembles);
-      await page.run(list.replace('kafka1 kafka2 kafka3', container).replace('python:3-slim', python));
-      await page.run(
-        `unset ZKD_CLUSTER; python3 reconcile.py --chroot "$CHROOT" ${container}.json -- --docker=${user.name}`,
-      );
-      await user.follow(start);
-      await expectAllMessages();
-      const tool = `docker exec ${container} ${kafka.folder}/bin/kafka-configs.sh`;
-      await page.run(`sh release-topics.sh --bootstrap-server kafka:9092 --kafka-configs '${tool}'`);
-
-      await user.compose('down --timeout 120');
-      await user.up();
-      await expectAllMessages();
+      await finishRestore(start);
     },
   );
+
+  it('after "compose down" if only /data has a named volume', async () => {
+    const { user, finishRestore, waitForLine } = await startShop(1, '', 'no', true);
+    await user.compose('down --timeout 120');
+    await user.up();
+    await waitForLine('Exiting Kafka');
+
+    const { conclusion } = await user.askDoctor([10]);
+    const [stop, restore, move, start] = conclusion.nextSteps;
+    expect(conclusion.causes[0]).toContain('the service kafka needs the Kafka cluster id');
+    expect(stop).toContain('Stop all brokers first');
+    await user.compose('stop kafka');
+    await user.follow(`${restore} --yes`);
+    await user.follow(move);
+    await user.zkd('cluster wait');
+    await finishRestore(start);
+  });
 });
