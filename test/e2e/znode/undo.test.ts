@@ -109,7 +109,9 @@ it('the history lists each kind of change, and agrees with TxnLogToolkit', async
     '-c',
     `for log in /datalog/version-2/log.*; do ${toolkit} $log; done`,
   );
-  const theirs = Array.from(dump.matchAll(/session (\S+) cxid \S+ zxid (\S+) (.*)/g)).filter(
+  // An ACL ends with a line break, and since ZooKeeper 3.10 that also splits the line of a multi.
+  const lines = dump.replaceAll('\n]', ']');
+  const theirs = Array.from(lines.matchAll(/session (\S+) cxid \S+ zxid (\S+) (.*)/g)).filter(
     ([line]) => line.includes('/') && !/error|multi check:[^;]*$/.test(line),
   );
   await docker('cp', `${member}:/datalog`, typing.folder);
