@@ -27,7 +27,7 @@ export type { UpOptions } from './resolve-request.js';
 export { planBalancer } from './up-plan.js';
 export type { UpRequest, UpPreview, UpResult } from './up-request.js';
 export { runAgentWithBalancers } from './agent.js';
-export { readServerState, selectFailing, type ServerState } from './server-state.js';
+export { readServerState, selectFailing, selectServed, type ServerState } from './server-state.js';
 export { chooseBalancer, type RemovalScope, type SparedBalancer } from './choose-removal.js';
 export { selectFollowers } from './followers.js';
 export {

@@ -39,6 +39,20 @@ export async function selectFailing(
   return containers.filter((serving) => down.some((server) => isServerOf(serving, server, found.hosts)));
 }
 
+/** Selects the containers to which the balancer sends requests. It queries the balancer only once. */
+export async function selectServed(
+  engine: Engine,
+  balancer: Balancer,
+  containers: readonly ServingContainer[],
+): Promise<ServingContainer[]> {
+  const found = await readServers(engine, balancer);
+  if (!found) return [];
+  return containers.filter((serving) => {
+    const matching = found.servers.filter((server) => isServerOf(serving, server, found.hosts));
+    return matching.length > 0 && matching.every(({ isUp }) => isUp);
+  });
+}
+
 export async function readServerState(
   engine: Engine,
   balancer: Balancer,
