@@ -1,7 +1,7 @@
 /** Checks that a user can copy each printed command up to the end of its line. */
 import { expect } from 'vitest';
 
-const ZKD = 'zkd (?:cluster|config|containers|doctor|help|lb|leader|lock|remote|session|ui|znode)';
+const ZKD = 'zkd (?:cluster|compose|config|containers|doctor|help|lb|leader|lock|remote|session|ui|znode)';
 const DOCKER = 'docker (?:compose|cp|exec|inspect|logs|network|restart|rm|run|start|stop|unpause|update|volume)';
 const KUBECTL = 'kubectl (?:--[\\w-]+|create|delete|describe|exec|get|logs|patch|scale)';
 const COMMAND = `(?:^ *|: +|\\b[Rr]un )(?:${ZKD}|${DOCKER}|${KUBECTL})\\b`;

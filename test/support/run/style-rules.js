@@ -38,7 +38,7 @@ const RELEASED_FIELDS = new Set(['cures', 'furtherLines', 'lacking', 'wanted']);
 const VALUE = '\0';
 /** Matches a text that ends within the value of a long flag. */
 const OPEN_FLAG = /(?<![\w-])--[\w\0-]+[ =](?!\()\S*$/;
-const ZKD_COMMAND = /zkd (?:cluster|config|containers|doctor|lb|leader|lock|remote|session|ui|znode)/;
+const ZKD_COMMAND = /zkd (?:cluster|compose|config|containers|doctor|lb|leader|lock|remote|session|ui|znode)/;
 /** The other programs that zkd suggests. Before a verb, as in "ssh exited", the name is the subject of a sentence. */
 const OTHER_COMMAND =
   /(?:colima|docker|flux|helm|keytool|kinit|kubectl|openssl|podman|ssh|sudo|systemctl)(?! (?:\w+ed|always|did|has) )/;

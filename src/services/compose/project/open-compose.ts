@@ -57,7 +57,7 @@ function selectionFlags({ files, projectName, profiles, envFiles }: ComposeSelec
 
 async function checkVersion(options: DockerOptions): Promise<void> {
   const { hasSucceeded, stdout, stderr } = await runDocker(['compose', 'version', '--short'], options);
-  const requirement = `zkd compose requires Docker Compose ${MIN_MAJOR_VERSION} or later`;
+  const requirement = `"zkd compose" requires Docker Compose ${MIN_MAJOR_VERSION} or later`;
   if (!hasSucceeded)
     throw new ZkdError('engine-unavailable', `${requirement}, but "docker compose" does not run`, {
       cause: new Error(splitLines(stderr)[0]),
