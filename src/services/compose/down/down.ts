@@ -75,7 +75,8 @@ async function removeProject(
     const running = new Set(before.applications.filter(isUp).map(serviceOf));
     if (before.servers.length > 0 && running.size > 0) await compose.run([...ALL_PROFILES, 'stop', ...running]);
     await context.stopAgents();
-    await compose.run([...ALL_PROFILES, 'down', ...(volumes ? ['--volumes'] : [])]);
+    // COMPOSE_REMOVE_ORPHANS would also remove a ZooKeeper that has left the file.
+    await compose.run([...ALL_PROFILES, 'down', '--remove-orphans=false', ...(volumes ? ['--volumes'] : [])]);
   });
   const ensemble = await removeEnsemble(request, context, { dryRun: false });
   await removeDefaultNetwork(project, context);

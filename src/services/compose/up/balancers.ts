@@ -52,7 +52,8 @@ export async function planServiceBalancer(
 /** Keeps the balancer that `lb up` has created for the service before the file described it. */
 function chooseName(project: string, service: string, balancers: readonly Balancer[]): string {
   const ownName = fallbackNameOf(project, service);
-  const names = balancers.filter(({ creation }) => creation.service === service).map(({ name }) => name);
+  const usable = balancers.filter(({ creation }) => (creation.project ?? project) === project);
+  const names = usable.filter(({ creation }) => creation.service === service).map(({ name }) => name);
   return [ownName, balancerNameOf(service)].find((name) => names.includes(name)) ?? ownName;
 }
 
