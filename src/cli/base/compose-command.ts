@@ -81,10 +81,18 @@ export abstract class ComposeCommand<Result extends object> extends DeploymentCo
 
   /** Takes the project's turn, and starts the ZooKeeper that its file has. A dry run only plans that. */
   protected async startZooKeeper(): Promise<ZooKeeperStart> {
-    const { compose, project, zookeeper } = await this.openProject();
+    const { project } = await this.openProject();
     const [context] = await Promise.all([this.actionContext(), this.takeTurn()]);
-    if (zookeeper.kind === 'external') {
+    const start = await this.#startServers(context);
+    if (start.isServing)
       await rejectTakenNames(project, { ...context, session: await this.#session(), root: this.#flags.root });
+    return start;
+  }
+
+  async #startServers(context: ActionContext): Promise<ZooKeeperStart> {
+    const { compose, project, zookeeper } = await this.openProject();
+    if (zookeeper.kind === 'external') {
+      if (zookeeper.doubt !== undefined) await this.#reportUsualTarget(zookeeper.doubt);
       return { steps: [], changed: false, isServing: true };
     }
     const { startEnsemble, startOwnService } = await import('../shared/project-zookeeper.js');
@@ -104,6 +112,11 @@ export abstract class ComposeCommand<Result extends object> extends DeploymentCo
       connect: (timeoutMs) => this.#session(timeoutMs),
     };
     return zookeeper.kind === 'managed' ? startEnsemble(start) : startOwnService(zookeeper.services, start);
+  }
+
+  async #reportUsualTarget(doubt: string): Promise<void> {
+    const target = await this.targets.first().catch(ignoreError('The connection reports it'));
+    this.output.printWarning(`zkd uses ${target?.name ?? 'the usual target'}, because ${doubt}`);
   }
 
   /** Starts an agent for this project, unless its ZooKeeper has one. Call this only while ZooKeeper serves. */

@@ -8,19 +8,28 @@ import type { ChangeOptions } from '../../runtime/change.js';
 import { requireConsent, type Question } from '../../runtime/consent.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { step } from '../../runtime/step-observer.js';
-import { observeProject, type Compose, type Project } from '../../services/compose/project/index.js';
 import {
+  observeProject,
+  type Compose,
+  type ObservedProject,
+  type Project,
+} from '../../services/compose/project/index.js';
+import {
+  awaitsImport,
   buildEnsembleRequest,
+  clearImportMark,
   createDefaultNetwork,
   emptyEnsembleQuestion,
   findDefaultNetwork,
+  findDisconnectedServers,
   findOldServers,
   findOwnEnsemble,
   listUnusedVolumes,
+  markForImport,
   planOwnService,
   releaseAlias,
 } from '../../services/compose/zookeeper/index.js';
-import { listChildNames, type ZooKeeperSession } from '../../zookeeper/index.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
 export interface ZooKeeperStart {
   /** What was done, or would be in a dry run. */
@@ -56,7 +65,8 @@ export async function startOwnService(services: readonly string[], context: Star
   const observed = await observeProject(project, engine);
   const { stopped, warnings } = planOwnService(services, { project, compose, observed });
   for (const warning of warnings) observer.warn(warning);
-  const steps = stopped.map((service) => `start the ZooKeeper service ${service}`);
+  const reconnections = await reconnectServers(services, observed, context);
+  const steps = [...reconnections, ...stopped.map((service) => `start the ZooKeeper service ${service}`)];
   const changed = steps.length > 0;
   if (options.dryRun) {
     const isServing = stopped.length < services.length && (await tryToConnect(context)) !== undefined;
@@ -64,11 +74,26 @@ export async function startOwnService(services: readonly string[], context: Star
   }
   const start = (): Promise<void> =>
     compose.run(['up', '--detach', '--no-recreate', '--remove-orphans=false', ...stopped]);
-  if (changed) await step(context, `start ${stopped.join(', ')}`, start);
+  if (stopped.length > 0) await step(context, `start ${stopped.join(', ')}`, start);
   const wait = (): Promise<ZooKeeperSession> =>
     retryWhile(isStarting, () => context.connect(ATTEMPT_MS), { timeoutMs, signal, intervalMs: RETRY_INTERVAL_MS });
   await (changed ? step(context, 'wait until ZooKeeper serves', wait) : wait());
   return { steps, changed, isServing: true };
+}
+
+/** Undoes `releaseAlias` for a file that has its ZooKeeper service again. Returns the steps. */
+async function reconnectServers(
+  services: readonly string[],
+  observed: ObservedProject,
+  { project, compose, engine, options, openFile }: StartContext,
+): Promise<string[]> {
+  const servers = findDisconnectedServers(services, project, observed);
+  const steps = servers.map(({ container }) => `connect ${container.name} to network ${project.defaultNetwork}`);
+  if (options.dryRun || servers.length === 0) return steps;
+  if (!(await findDefaultNetwork(project, engine))) await createDefaultNetwork(compose, openFile);
+  for (const { container, aliases } of servers)
+    await engine.connectNetwork(project.defaultNetwork, container.id, aliases);
+  return steps;
 }
 
 export async function startEnsemble(context: StartContext): Promise<ZooKeeperStart> {
@@ -91,7 +116,7 @@ export async function startEnsemble(context: StartContext): Promise<ZooKeeperSta
   const { plan, changed } = await withDowngradeBackup(bringUp, request, context, '.');
   const mayServe = existing?.hasRunningMembers === true;
   const session = dryRun ? mayServe && (await tryToConnect(context)) : await context.connect();
-  if (session && !isConfirmed && (await isEmpty(session))) await confirmEmptyEnsemble(request, context);
+  if (session && !isConfirmed && (await awaitsImport(session))) await confirmEmptyEnsemble(request, session, context);
   return { steps: [...networkSteps, ...plan], changed: changed || !network, isServing: Boolean(session) };
 }
 
@@ -111,16 +136,20 @@ async function retireOldServers(context: StartContext): Promise<boolean> {
   return asksNow;
 }
 
-const isEmpty = async (session: ZooKeeperSession): Promise<boolean> =>
-  (await listChildNames(session, '/')).every((name) => name === 'zookeeper');
-
 /** The ensemble exists by now, so the user can import the old data into it. */
-async function confirmEmptyEnsemble(request: UpRequest, context: StartContext): Promise<void> {
-  const { project, compose, engine } = context;
+async function confirmEmptyEnsemble(
+  request: UpRequest,
+  session: ZooKeeperSession,
+  context: StartContext,
+): Promise<void> {
+  const { project, compose, engine, options } = context;
   const servers = findOldServers(project, await observeProject(project, engine));
   const volumes = servers.length > 0 ? [] : await findDataVolumes(request, context);
-  if (servers.length + volumes.length === 0) return;
-  await confirm(emptyEnsembleQuestion(project, { servers, volumes, running: [] }, compose), context);
+  if (servers.length + volumes.length > 0) {
+    if (!options.dryRun) await markForImport(session);
+    await confirm(emptyEnsembleQuestion(project, { servers, volumes, running: [] }, compose), context);
+  }
+  if (!options.dryRun) await clearImportMark(session);
 }
 
 async function findDataVolumes({ name }: UpRequest, { project, engine }: StartContext): Promise<string[]> {

@@ -1,6 +1,7 @@
 /** Tests which ZooKeeper a compose project gets, and what `compose down` removes. */
 import { describe, expect, it } from 'vitest';
 import { createProject, type TestProject } from '../../support/compose-project.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import { docker, failureOf, IMAGE, useEnsembles, type FailureDocument } from '../../support/scenario.js';
 
 const ensembles = useEnsembles();
@@ -9,6 +10,19 @@ const CLUSTER = { size: 1, image: IMAGE, clientPort: 'auto' };
 const IDLE = { image: IMAGE, entrypoint: ['sleep', 'infinity'], init: true };
 const worker = (service: string) => ({ ...IDLE, labels: { 'zkd.service': service, 'zkd.port': 'none' } });
 const SERVER = { image: IMAGE, init: true, environment: { ZOO_ADMINSERVER_ENABLED: 'false' } };
+const LISTENER = {
+  ...IDLE,
+  image: 'zkd/haproxy:2.6',
+  entrypoint: [
+    'perl',
+    '-MIO::Socket',
+    '-e',
+    '$s = IO::Socket::INET->new(LocalPort => 8080, Listen => 99); 1 while $s->accept'.replaceAll('$', '$$$$'),
+  ],
+  stop_signal: 'SIGTERM',
+  labels: { 'zkd.service': 'shared', 'zkd.port': '8080' },
+  'x-zkd': { balancer: { mode: 'tcp', image: 'zkd/haproxy:2.6' } },
+};
 
 /** Runs a command line that has to succeed. */
 async function run(project: TestProject, line: string): Promise<{ stdout: string; stderr: string }> {
@@ -38,6 +52,13 @@ async function follow(project: TestProject, { suggestions }: FailureDocument, pa
   const suggestion = suggestions.find((text) => text.includes(part)) ?? '';
   const [program, ...args] = suggestion.slice(suggestion.indexOf(part)).split(' ');
   await (program === 'docker' ? docker(...args) : run(project, args.join(' ')));
+}
+
+async function followAll(project: TestProject, { suggestions }: FailureDocument): Promise<void> {
+  for (const suggestion of suggestions) {
+    const [program, ...args] = suggestion.slice(suggestion.lastIndexOf(': ') + 2).split(' ');
+    await (program === 'docker' ? project.compose(...args.slice(1)) : run(project, args.join(' ')));
+  }
 }
 
 const idOf = (container: string): Promise<string> => docker('inspect', '--format', '{{.Id}}', container);
@@ -124,6 +145,12 @@ describe('a project with its own ZooKeeper', () => {
     expect(await idOf(server)).toBe(id);
     expect((await run(project, 'compose down --dry-run')).stderr).toContain('/data and /datalog on anonymous volumes');
 
+    const aliased = { ...SERVER, networks: { default: { aliases: ['zookeeper'] } } };
+    for (const services of [{ zookeeper: SERVER }, { old: aliased }]) {
+      await project.write({ 'x-zkd': { cluster: CLUSTER }, services });
+      expect(await fail(project, 'compose up --yes')).toMatchObject({ exitCode: 2 });
+    }
+
     await project.write({ 'x-zkd': { cluster: CLUSTER }, services: { api: worker('api') } });
     const whileRunning = await fail(project, 'compose up');
     expect(whileRunning).toMatchObject({ exitCode: 12, details: { containers: [server] } });
@@ -135,7 +162,8 @@ describe('a project with its own ZooKeeper', () => {
     expect((await run(project, 'znode get /kept --docker .')).stdout).toBe('yes');
     expect(await listServices(project)).toEqual(['api']);
 
-    await run(project, 'compose down --volumes');
+    const down = await project.zkd(['compose', 'down', '--volumes'], { env: { COMPOSE_REMOVE_ORPHANS: 'true' } });
+    expect(down.exitCode, down.stderr).toBe(0);
     expect(await listResources(project)).toEqual([server]);
   });
 
@@ -154,8 +182,60 @@ describe('a project with its own ZooKeeper', () => {
     await project.write({ 'x-zkd': { cluster: CLUSTER }, services: { api: worker('api') } });
     const details = { volumes: [`${name}_data`, `${name}_logs`] };
     expect(await fail(project, 'compose up')).toMatchObject({ exitCode: 12, details });
+    await run(project, 'config set api/size 1 --docker .');
+    expect(await fail(project, 'compose up')).toMatchObject({ exitCode: 12, details });
     await run(project, 'compose up --yes');
     await run(project, 'compose up');
+  });
+
+  itInSoak('can go back to its service after a refusal, and uses it in an inactive profile', async () => {
+    const file = { services: { api: worker('api'), zookeeper: SERVER } };
+    const project = await createProject(ensembles, file);
+    await run(project, 'compose up');
+    await run(project, 'znode create /kept yes --docker .');
+    await project.compose('stop');
+    await project.write({ 'x-zkd': { cluster: CLUSTER }, services: { api: worker('api') } });
+    expect(await fail(project, 'compose up')).toMatchObject({ exitCode: 12 });
+
+    await project.write(file);
+    await followAll(project, await fail(project, 'compose up'));
+    expect((await run(project, 'znode get /kept --docker .')).stdout).toBe('yes');
+    await project.compose('exec', 'api', 'bash', '-c', ': </dev/tcp/zookeeper/2181');
+
+    await project.write({ services: { ...file.services, zookeeper: { ...SERVER, profiles: ['local'] } } });
+    await run(project, 'compose up');
+    expect(await fail(project, 'compose up --cluster other')).toMatchObject({ exitCode: 2 });
+    await project.compose('stop', 'zookeeper');
+    const { stderr } = await project.zkd(['compose', 'up', '--cluster', ensembles.name()]);
+    expect(stderr).toContain('"zookeeper" is in an inactive profile');
+  });
+
+  itInSoak('takes over from an ensemble only after that is gone, with steps that move the data', async () => {
+    const project = await createProject(ensembles, { 'x-zkd': { cluster: CLUSTER }, services: { api: LISTENER } });
+    await run(project, 'compose up');
+    await run(project, 'znode create /kept yes --docker .');
+    await project.write({ services: { api: LISTENER, zookeeper: SERVER } });
+    const before = await listResources(project);
+    const refusal = await fail(project, 'compose up');
+    expect(refusal).toMatchObject({ exitCode: 12, details: { cluster: project.name } });
+    expect(await listResources(project)).toEqual(before);
+    await followAll(project, refusal);
+    expect((await run(project, 'znode get /kept --docker .')).stdout).toBe('yes');
+    await run(project, 'compose status');
+  });
+
+  itInSoak("removes its own balancer, whichever ZooKeeper that follows, and not another project's", async () => {
+    const { cluster } = await ensembles.share(1);
+    const networks = { shared: { name: cluster.network, external: true } };
+    const api = { ...LISTENER, networks: ['shared'], labels: { 'zkd.service': 'twin', 'zkd.port': '8080' } };
+    const file = { services: { api, zookeeper: SERVER }, networks };
+    const [first, second] = await Promise.all([createProject(ensembles, file), createProject(ensembles, file)]);
+    await Promise.all([run(first, 'compose up'), run(second, 'compose up')]);
+    const removeBalancers = async (project: TestProject): Promise<unknown> =>
+      (JSON.parse((await run(project, 'compose down --json')).stdout) as { balancers: unknown }).balancers;
+    expect(await removeBalancers(first)).toEqual([expect.stringContaining(first.name)]);
+    await second.write({ 'x-zkd': { cluster: CLUSTER }, services: { api }, networks });
+    expect(await removeBalancers(second)).toEqual([expect.stringContaining(second.name)]);
   });
 });
 
@@ -163,20 +243,7 @@ describe('a project without a ZooKeeper', () => {
   it("uses the usual target, cannot take another project's name, and removes only its own part", async () => {
     const { cluster } = await ensembles.share(1);
     const target = `--cluster ${cluster.name}`;
-    const api = {
-      ...IDLE,
-      image: 'zkd/haproxy:2.6',
-      entrypoint: [
-        'perl',
-        '-MIO::Socket',
-        '-e',
-        '$s = IO::Socket::INET->new(LocalPort => 8080, Listen => 99); 1 while $s->accept'.replaceAll('$', '$$$$'),
-      ],
-      stop_signal: 'SIGTERM',
-      labels: { 'zkd.service': 'shared', 'zkd.port': '8080' },
-      'x-zkd': { balancer: { mode: 'tcp', image: 'zkd/haproxy:2.6' } },
-    };
-    const file = { services: { api }, networks: { default: { name: cluster.network, external: true } } };
+    const file = { services: { api: LISTENER }, networks: { default: { name: cluster.network, external: true } } };
     const [first, second] = await Promise.all([createProject(ensembles, file), createProject(ensembles, file)]);
     await run(first, `compose up ${target}`);
     expect(await fail(second, `compose up ${target}`)).toMatchObject({ exitCode: 4, details: { service: 'shared' } });
@@ -187,5 +254,24 @@ describe('a project without a ZooKeeper', () => {
     const removed = { balancers: [expect.any(String)], containers: [`${first.name}-api-1`], networks: [] };
     expect(JSON.parse(stdout)).toMatchObject(removed);
     await run(first, `cluster status ${cluster.name}`);
+
+    const stranger = `${second.name}-stranger`;
+    const labels = ['-l', 'zkd.service=shared', '-l', 'zkd.port=none'];
+    await docker(
+      'run',
+      '-d',
+      '--name',
+      stranger,
+      '--network',
+      cluster.network,
+      ...labels,
+      '--entrypoint',
+      'sleep',
+      IMAGE,
+      'infinity',
+    );
+    await expect.poll(async () => (await run(first, `containers ls ${target}`)).stdout).toContain(stranger);
+    expect(await fail(first, `compose up ${target}`)).toMatchObject({ exitCode: 4, details: { container: stranger } });
+    expect(await listResources(first)).toEqual([]);
   });
 });

@@ -30,6 +30,7 @@ export function describeService(
     hasFixedPort: hasFixedPort(service),
     mounts: (service.volumes ?? []).map((mount) => describeMount(mount, model)),
     networks: Object.keys(service.networks ?? {}).map((key) => model.networks?.[key]?.name ?? key),
+    hostNames: listHostNames(name, service, model),
     hasStartHooks: (service.post_start ?? []).length > 0,
     stopHooks: (service.pre_stop ?? []).map(describeHook),
     stopTimeoutMs: service.stop_grace_period === undefined ? undefined : parseGoDuration(service.stop_grace_period),
@@ -59,6 +60,15 @@ export function sortServices({ services = {} }: Model): [string, ServiceModel][]
   };
   for (const name of Object.keys(services)) visit(name);
   return sorted;
+}
+
+function listHostNames(name: string, service: ServiceModel, model: Model): Map<string, string[]> {
+  const everywhere = [name, service.container_name, service.hostname].filter((each) => each !== undefined);
+  const entries = Object.entries(service.networks ?? {}).map(([key, attachment]): [string, string[]] => [
+    model.networks?.[key]?.name ?? key,
+    [...everywhere, ...(attachment?.aliases ?? [])],
+  ]);
+  return new Map(entries);
 }
 
 function listDependencies({ depends_on: dependencies = {} }: ServiceModel): Dependency[] {

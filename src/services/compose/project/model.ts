@@ -26,6 +26,7 @@ export interface ServiceModel {
   readonly labels?: Labels;
   readonly environment?: Readonly<Record<string, string | null>>;
   readonly container_name?: string;
+  readonly hostname?: string;
   readonly ports?: readonly { readonly target: number; readonly published?: string | number }[];
   readonly volumes?: readonly MountModel[];
   readonly volumes_from?: readonly string[];
@@ -60,6 +61,7 @@ export interface MountModel {
 }
 
 interface AttachmentModel {
+  readonly aliases?: readonly string[];
   readonly ipv4_address?: string;
   readonly ipv6_address?: string;
 }

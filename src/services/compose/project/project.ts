@@ -54,6 +54,8 @@ export interface ProjectService {
   readonly mounts: readonly ServiceMount[];
   /** The engine's names of its networks. */
   readonly networks: readonly string[];
+  /** The names at which other containers reach it, for each of these networks. */
+  readonly hostNames: ReadonlyMap<string, readonly string[]>;
   readonly stopTimeoutMs: number | undefined;
   /** Whether it has `post_start`. */
   readonly hasStartHooks: boolean;

@@ -2,6 +2,7 @@
 import type { Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import { rejectResourceDrift, type ProjectService } from '../project/index.js';
+import { rejectSecondZooKeeper } from '../zookeeper/index.js';
 import { listApplications, registeredNameOf, type ProjectUpRequest } from './context.js';
 
 /** Rejects with `usage` if the keys of a service contradict each other, and like `rejectResourceDrift`. */
@@ -11,6 +12,7 @@ export async function checkProject(request: ProjectUpRequest, engine: Engine): P
     if (problem !== undefined)
       throw new ZkdError('usage', `Service "${service.name}" ${problem}`, { details: { service: service.name } });
   }
+  await rejectSecondZooKeeper(request, engine);
   await rejectResourceDrift(request.project, engine, request.compose);
 }
 

@@ -3,6 +3,14 @@ export { findProjectZooKeeper, type ProjectZooKeeper } from './choose.js';
 export { buildEnsembleRequest, findOwnEnsemble } from './ensemble.js';
 export { rejectTakenNames } from './name-conflicts.js';
 export { createDefaultNetwork, findDefaultNetwork } from './network.js';
-export { emptyEnsembleQuestion, findOldServers, listUnusedVolumes, releaseAlias } from './old-data.js';
+export {
+  emptyEnsembleQuestion,
+  findDisconnectedServers,
+  findOldServers,
+  listUnusedVolumes,
+  releaseAlias,
+} from './old-data.js';
 export { planOwnService } from './own-service.js';
+export { awaitsImport, clearImportMark, markForImport } from './import-mark.js';
+export { rejectSecondZooKeeper } from './second-server.js';
 export { takeTurn } from './turn.js';

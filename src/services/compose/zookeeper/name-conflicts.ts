@@ -1,5 +1,5 @@
-/** Keeps two projects that share a ZooKeeper from registering the same service. */
-import { COMPOSE_LABEL, type Engine } from '../../../engine/index.js';
+/** Keeps a project from registering its containers under the name of somebody else's service. */
+import { COMPOSE_LABEL, type ContainerSummary, type Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { listRegistrations, viewEngine } from '../../registry/index.js';
@@ -11,7 +11,7 @@ interface RegistryAccess {
   readonly root: string;
 }
 
-/** Rejects with `conflict` if a container of another project on this engine is registered under one of the names. */
+/** Rejects with `conflict` if a container on this engine that is not the project's has one of its names. */
 export async function rejectTakenNames(project: Project, { engine, session, root }: RegistryAccess): Promise<void> {
   const names = new Set(project.services.flatMap(({ registeredNames }) => registeredNames));
   if (names.size === 0) return;
@@ -19,11 +19,24 @@ export async function rejectTakenNames(project: Project, { engine, session, root
   const reading = Array.from(names, (service) => listRegistrations(session, { root, service }, viewing));
   const [{ containers }, listings] = await Promise.all([viewing, Promise.all(reading)]);
   for (const { service, container } of listings.flatMap(({ registrations }) => registrations)) {
-    const other = containers.find(({ id }) => id === container?.id)?.labels[COMPOSE_LABEL.project];
-    if (other === undefined || other === project.name) continue;
-    throw new ZkdError('conflict', `Compose project "${other}" has already registered the service "${service}"`, {
-      suggestions: ['Change the label zkd.service, or give the project its own ensemble with x-zkd.cluster'],
-      details: { service },
-    });
+    const holder = containers.find(({ id }) => id === container?.id);
+    if (holder && ownerOf(holder) !== project.name) throw takenNameError(service, holder, project);
   }
+}
+
+/** An image that compose has built passes the project's label on to any container, but not that of the hash. */
+const ownerOf = ({ labels }: ContainerSummary): string | undefined =>
+  COMPOSE_LABEL.hash in labels ? labels[COMPOSE_LABEL.project] : undefined;
+
+function takenNameError(service: string, holder: ContainerSummary, project: Project): ZkdError {
+  const owner = ownerOf(holder);
+  const message =
+    owner === undefined
+      ? `The service "${service}" is already registered by container ${holder.name}, which is not part of the project`
+      : `Compose project "${owner}" has already registered the service "${service}"`;
+  const alternative = project.cluster ? '' : ', or give the project its own ensemble with x-zkd.cluster';
+  return new ZkdError('conflict', message, {
+    suggestions: [`Change the label zkd.service${alternative}`],
+    details: { service, container: holder.name },
+  });
 }

@@ -4,6 +4,7 @@ import { projectEnsembleName } from '../../../cluster/index.js';
 import {
   COMPOSE_LABEL,
   dnsNamesOf,
+  hasLostNetwork,
   isUp,
   shutDownContainer,
   type ContainerDetails,
@@ -60,6 +61,21 @@ export async function releaseAlias(
     if (isUp(holder)) await shutDownContainer(holder, context);
     await context.engine.disconnectNetwork(network.id, holder.id);
   }
+}
+
+/** Returns the servers that `releaseAlias` has disconnected and that are back in the file, with their host names. */
+export function findDisconnectedServers(
+  names: readonly string[],
+  project: Project,
+  observed: ObservedProject,
+): { readonly container: ContainerDetails; readonly aliases: readonly string[] }[] {
+  const services = project.services.filter(({ name }) => names.includes(name));
+  return services.flatMap(({ name, hostNames }) => {
+    const aliases = hostNames.get(project.defaultNetwork);
+    if (!aliases) return [];
+    const lost = (observed.containers.get(name) ?? []).filter((each) => hasLostNetwork(each, project.defaultNetwork));
+    return lost.map((container) => ({ container, aliases }));
+  });
 }
 
 export function emptyEnsembleQuestion(project: Project, old: OldData, compose: Compose): Question {

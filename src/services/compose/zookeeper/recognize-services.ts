@@ -28,16 +28,26 @@ export interface Candidate {
 
 const SERVER_NAME = /^(?:zookeeper|zoo|zk)(?:[-_]?\d+)?$/i;
 
-export async function findServerServices(project: Project, compose: Compose, engine: Engine): Promise<string[]> {
+/** An inactive service may lack its env file or a dependency. */
+const ALL_PROFILES = ['--profile', '*', 'config', '--no-consistency', '--no-env-resolution'];
+
+/** Describes the services of the active profiles, or those of the others. */
+export async function readCandidates(
+  project: Project,
+  profiles: 'active' | 'inactive',
+  compose: Compose,
+  engine: Engine,
+): Promise<Candidate[]> {
+  const declared = profiles === 'active' ? project.services : project.inactiveServices;
+  if (declared.length === 0) return [];
   const [text, images] = await Promise.all([
-    compose.read(['config', '--format', 'json']),
-    Promise.all(project.services.map(({ image }) => engine.findImage(image))),
+    compose.read([...(profiles === 'active' ? ['config'] : ALL_PROFILES), '--format', 'json']),
+    Promise.all(declared.map(({ image }) => engine.findImage(image))),
   ]);
   const { services = {} } = JSON.parse(text) as { services?: Record<string, ServiceLaunch> };
-  const candidates = project.services.flatMap(({ name, image, replicas }, index) =>
+  return declared.flatMap(({ name, image, replicas }, index) =>
     replicas === 0 ? [] : { name, reference: image, launch: services[name] ?? {}, image: images[index] },
   );
-  return selectServers(candidates);
 }
 
 /** A weaker sign counts only if no service has a stronger one, because clients and proxies can have it too. Pure. */
@@ -55,9 +65,12 @@ function launchesServer(candidate: Candidate): boolean {
   return isCommandUnknown ? hasServerImage(predicted) : startsServer(predicted);
 }
 
+export const hasClientPort = (candidate: Candidate): boolean =>
+  predictLaunch(candidate).declaredPorts.some(({ port }) => port === DEFAULT_CLIENT_PORT);
+
+/** The port alone is no sign, because a proxy has it too. */
 function isDeclaredAsServer(candidate: Candidate): boolean {
-  const hasPort = predictLaunch(candidate).declaredPorts.some(({ port }) => port === DEFAULT_CLIENT_PORT);
-  return hasPort || SERVER_NAME.test(candidate.name);
+  return SERVER_NAME.test(candidate.name) || (hasClientPort(candidate) && hasServerImage(predictLaunch(candidate)));
 }
 
 /** Returns whether a server has the service in a list of members, whose entries are `HOST:PORT:PORT`. */

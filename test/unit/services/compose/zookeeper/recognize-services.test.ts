@@ -19,7 +19,7 @@ describe('the search for the ZooKeeper of a compose file', () => {
     ['an image that has not been pulled', service('a', 'confluentinc/cp-zookeeper:7.4.0')],
     ["the image's command", service('a', 'own', {}, { command: ['/entry.sh', 'zkServer.sh', 'start-foreground'] })],
     ["the service's command", service('a', 'strimzi/kafka', { command: ['bin/zookeeper-server-start.sh', 'z.cfg'] })],
-    ['its client port', service('a', 'own', { ports: [{ target: 2181 }] })],
+    ['its image and client port', service('a', 'zookeeper', { command: ['/start.sh'], ports: [{ target: 2181 }] })],
     ['its name', service('zoo1', 'own')],
     ['the command of ClickHouse Keeper', service('a', 'own', { command: ['clickhouse-keeper'] })],
   ])('recognizes a server by %s', (_, server) => {
@@ -29,6 +29,10 @@ describe('the search for the ZooKeeper of a compose file', () => {
   it('takes no client for a server, even if it has the same image', () => {
     const client = service('init', 'zookeeper:3.9', { command: ['zkCli.sh', 'create', '/a'] });
     expect(selectServers([KAFKA, client, service('zk-ui', 'elkozmon/zoonavigator')])).toEqual([]);
+  });
+
+  it('takes no service for a server only because it has the client port', () => {
+    expect(selectServers([KAFKA, service('proxy', 'haproxy', { expose: ['2181'] })])).toEqual([]);
   });
 
   it('leaves out a proxy, but not a listed member with its own start script', () => {
