@@ -54,8 +54,9 @@ export async function requireCreatedReplicas(service: string, context: Deploymen
   const skipped = describeOtherReplicas(others, own.length > 0, context);
   if (own.length > 0) return { own, skipped };
   const message = await describeMissingService(service, context.engine);
+  const remedies = await adviseOnCompose(await listExternal(service, context), 'update', context);
   throw new ZkdError('not-found', [message, ...skipped.map((line) => `  ${line}`)].join('\n'), {
-    suggestions: [...adviseOnCompose(await listExternal(service, context), 'update'), cmd`zkd containers ls`],
+    suggestions: [...remedies, cmd`zkd containers ls`],
     details: { service },
   });
 }

@@ -22,12 +22,22 @@ export async function selectLeftovers(
   const names = new Set<string>();
   for (const container of containers) {
     if (describeOtherOwner(container, scope) !== undefined) continue;
-    const servers = await findServers(container, all, engine);
-    const owners = servers.map((server) => ownershipOf(identifyServers([server]) ?? {}, scope));
-    const usesOther = owners.length > 0 && owners.every((owner) => owner === 'other');
-    if (!usesOther) names.add(container.name);
+    if ((await compareNearbyServers(container, all, engine, scope)) !== 'other') names.add(container.name);
   }
   return [...names];
+}
+
+/** Says whether all servers that a container can reach are the selected ZooKeeper, or all are another one. */
+export async function compareNearbyServers(
+  container: ContainerDetails,
+  all: readonly ContainerSummary[],
+  engine: Engine,
+  scope: Scope,
+): Promise<ReturnType<typeof ownershipOf>> {
+  const servers = await findServers(container, all, engine);
+  const owners = new Set(servers.map((server) => ownershipOf(identifyServers([server]) ?? {}, scope)));
+  const [owner = 'unknown'] = owners;
+  return owners.size === 1 ? owner : 'unknown';
 }
 
 /** Returns the container itself if it is a server, and otherwise the servers on its networks. */

@@ -83,7 +83,7 @@ export async function planRemoval(
     missing,
     skipped: skipped.map(({ container, cause }) => ({ container: container.name, cause })),
     leftovers: await selectLeftovers(kept, engine, context),
-    remedies: adviseOnCompose(kept, 'remove'),
+    remedies: await adviseOnCompose(kept, 'remove', context),
     hasWork: planned.some(hasContainers),
     steps: planned.flatMap(({ containers }) => containers.map((container) => describeStep(container, removesVolumes))),
     questions: running.length > 0 && !force ? [runningQuestion(running, removesVolumes)] : [],

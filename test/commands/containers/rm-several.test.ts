@@ -196,6 +196,28 @@ describe('containers rm of several services', () => {
     expect(stderr).toContain('zkd cluster down zk --services');
   });
 
+  it('points to compose up only for the projects that use the selected ZooKeeper', async () => {
+    for (const [project, network] of [
+      ['store', 'zkd-zk'],
+      ['foreign', undefined],
+    ] as const) {
+      const labels = {
+        'com.docker.compose.project': project,
+        'com.docker.compose.service': 'shop',
+        'com.docker.compose.project.config_files': `/srv/${project}/compose.yaml`,
+        'com.docker.compose.project.working_dir': `/srv/${project}`,
+        'com.docker.compose.config-hash': 'abc',
+        'zkd.service': 'shop',
+      };
+      await world.engine.createContainer({ name: `${project}-shop-1`, image: 'app:1', labels, network });
+    }
+    for (const line of ['containers:rm shop --force --cluster zk', 'containers:rollout shop --cluster zk']) {
+      const { stderr } = await zkd(line);
+      expect(stderr).toContain('zkd compose up -p store');
+      expect(stderr).not.toContain('zkd compose up -p foreign');
+    }
+  });
+
   it('finds their ensemble after it is gone', async () => {
     await succeed('cluster:down zk --volumes --force');
     await succeed('containers:rm typo web api --force --missing-ok');
