@@ -45,6 +45,9 @@ describe('a registered service of a compose project', () => {
     expect(crashed.stderr).toContain('| starting broken');
     await shop.write('v3', 2, { ...extras, entrypoint: ['/missing'] });
     expect(await shop.tryUp()).toMatchObject({ exitCode: 10 });
+    await shop.write('v3', 2, { ...extras, healthcheck: { test: ['CMD', 'false'], interval: '1s', retries: 1000 } });
+    const neverReady = await shop.tryUp('--timeout', '6s');
+    expect(neverReady.exitCode, neverReady.stderr).toBe(10);
     expect(await shop.listIds()).toEqual(ids);
 
     await shop.write('v2', 3, extras);

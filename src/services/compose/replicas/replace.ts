@@ -1,10 +1,11 @@
 /** Replaces the outdated replicas of a service one at a time. */
 import type { ContainerDetails } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 import { advice } from '../../../runtime/text/suggestion.js';
 import { moveDeliveryRecords } from '../../configuration/index.js';
 import { replaceContainer, setbackError } from '../../deployment/index.js';
-import { isNotReady, UpdatedReplicas } from '../../serving/index.js';
+import { isAgentRunning, isNotReady, UpdatedReplicas } from '../../serving/index.js';
 import { launcherOf, listContainers, withoutTemplate } from './launch.js';
 import type { ServiceRun } from './plan.js';
 import type { Schedule } from './schedule.js';
@@ -45,12 +46,18 @@ export async function replaceReplicas(run: ServiceRun, schedule: Schedule): Prom
       beforeStop: () => runStopHooks(old, run.service.stopHooks, context),
       beforeRemoval,
     } as const;
-    await replaceContainer(replacement, context).catch((error: unknown) => {
-      throw isNotReady(error) && !context.signal.aborted
-        ? stoppedUpdateError(run, error, replaced.slice(index))
-        : error;
+    await replaceContainer(replacement, context).catch(async (error: unknown) => {
+      if (!isNotReady(error) || context.signal.aborted) throw error;
+      const stopped = stoppedUpdateError(run, error, replaced.slice(index));
+      throw (await hasNeverBecomeReady(error, run)) ? stopped.with({ code: 'negative' }) : stopped;
     });
   }
+}
+
+/** Whether a timeout is the new replica's fault. Without an agent, no replica could have become ready. */
+async function hasNeverBecomeReady({ code, details }: ZkdError, { context }: ServiceRun): Promise<boolean> {
+  if (code !== 'timeout' || !('lacking' in details)) return false;
+  return isAgentRunning(context).catch(ignoreError('The timeout is the error to report', { fallback: false }));
 }
 
 async function rejectLateData(run: ServiceRun, old: ContainerDetails): Promise<void> {
