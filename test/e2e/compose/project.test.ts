@@ -119,6 +119,30 @@ volumes: { data: }
     });
   });
 
+  it('has the paths of an included or extended file resolved in its folder, and is rejected for its x-zkd', async () => {
+    const project = await createProject(ensembles, {
+      include: ['sub/included.yaml'],
+      services: { child: { extends: { file: 'base/base.yaml', service: 'api' } } },
+    });
+    const services = { api: { image: 'api', 'x-zkd': { balancer: { haproxyConfig: 'lines.cfg' } } } };
+    await project.write({ services }, 'sub/included.yaml');
+    await project.write({ services }, 'base/base.yaml');
+    const problemsOf = (...problems: string[]) => ({
+      code: 'usage',
+      details: { problems: problems.map((problem): unknown => expect.stringContaining(problem)) },
+    });
+    await expect(readProject(open(project))).rejects.toMatchObject(problemsOf('sub/lines.cfg', 'base/lines.cfg'));
+
+    await project.write({ include: ['sub/included.yaml'] });
+    await project.write({ include: [{ path: ['deep/nested.yaml'] }] }, 'sub/included.yaml');
+    await project.write({ 'x-zkd': { cluster: {} }, services: { api: { image: 'api' } } }, 'sub/deep/nested.yaml');
+    await expect(readProject(open(project))).rejects.toMatchObject(problemsOf('sub/deep/nested.yaml'));
+
+    await project.write({ include: ['base/base${SIZE}.yaml'] });
+    await project.write({ services }, 'base/base3.yaml');
+    await expect(readProject(open(project))).rejects.toMatchObject(problemsOf('use an absolute path'));
+  });
+
   it.each([
     ['echo 2.26.1-4', 'compose-too-old'],
     ['exit 1', 'compose-missing'],

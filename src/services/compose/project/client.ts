@@ -14,8 +14,8 @@ export interface Compose {
   readonly read: (args: readonly string[]) => Promise<string>;
   /** Runs a command that changes something. If it fails, the error has compose's own message. */
   readonly run: (args: readonly string[]) => Promise<void>;
-  /** Returns the folder to which the relative paths of the file refer. */
-  readonly findFolder: () => Promise<string>;
+  /** Returns the project's own files, in the order in which compose merges them, and the folder of their paths. */
+  readonly findFiles: () => Promise<{ readonly folder: string; readonly paths: readonly string[] }>;
   /** Builds a suggested `docker compose` command for this project. */
   readonly suggest: (args: readonly string[]) => Advice;
   /** Builds a suggested `zkd compose` command for this project. */

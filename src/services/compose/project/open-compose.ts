@@ -4,7 +4,7 @@ import { Lazy } from '../../../runtime/async/lazy.js';
 import { splitLines } from '../../../runtime/text/decode-text.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import type { Compose, ComposeSelection } from './client.js';
-import { findProjectFolder } from './find-folder.js';
+import { findProjectFiles } from './find-files.js';
 import { runDocker, type DockerOptions, type DockerResult } from './run-docker.js';
 
 export interface ComposeOptions extends DockerOptions {
@@ -38,7 +38,7 @@ export function openCompose(options: ComposeOptions): Compose {
       const result = await start(args);
       if (!result.hasSucceeded) throw composeError('failure', result);
     },
-    findFolder: () => findProjectFolder(options.selection, options.env, compose.read),
+    findFiles: () => findProjectFiles(options.selection, options.env, compose.read),
     suggest: (args) => cmd`docker compose ${flags} ${args}`,
     suggestZkd: (command, args = []) => cmd`zkd compose ${command} ${flags} ${args}`,
   };

@@ -6,6 +6,7 @@ import { hashNetwork, hashVolume } from './hashes.js';
 import type { Model, ResourceModel } from './model.js';
 import type { Project, ProjectResource, ProjectService } from './project.js';
 import { readProjectExtension, readServiceExtension, type ServiceExtension } from './read-extensions.js';
+import { findBalancerFolder, listDroppedExtensions, readSources } from './sources.js';
 
 /** The same model with all scalar values as text, because a number becomes a string if it comes from a variable. */
 interface Extensions {
@@ -18,13 +19,14 @@ const READ_ALL = ['--profile', '*', '--all-resources', 'config', '--no-consisten
 
 /** Rejects with `usage` if the file is invalid, and then lists all problems of `x-zkd`. */
 export async function readProject(compose: Compose): Promise<Project> {
-  const [json, hashLines, allText, folder, yaml] = await Promise.all([
+  const [json, hashLines, allText, { folder, paths }, yaml] = await Promise.all([
     compose.read(['config', '--format', 'json']).then(unescapeDollars),
     compose.read(['config', '--hash', '*']),
     compose.read(READ_ALL).then(unescapeDollars),
-    compose.findFolder(),
+    compose.findFiles(),
     import('yaml'),
   ]);
+  const sources = await readSources(paths, folder);
   const active = JSON.parse(json) as Model;
   const all = yaml.parse(allText, { logLevel: 'error' }) as Model;
   const extensions = yaml.parse(allText, { logLevel: 'error', schema: 'failsafe', customTags: ['null'] }) as Extensions;
@@ -32,10 +34,14 @@ export async function readProject(compose: Compose): Promise<Project> {
   const defaultNetwork = all.networks?.['default']?.name ?? `${active.name}_default`;
   const resolveNetwork = (key: string): string =>
     key === 'default' ? defaultNetwork : (all.networks?.[key]?.name ?? key);
-  const readExtension = (name: string, problems: string[]): Promise<ServiceExtension> =>
-    readServiceExtension(name, extensions.services?.[name]?.['x-zkd'], { folder, resolveNetwork }, problems);
+  const readExtension = (name: string, problems: string[]): Promise<ServiceExtension> => {
+    const findFolder = (key: string): Promise<string | undefined> => findBalancerFolder(sources, name, key);
+    return readServiceExtension(name, extensions.services?.[name]?.['x-zkd'], { findFolder, resolveNetwork }, problems);
+  };
 
-  const problems: string[] = [];
+  const problems = listDroppedExtensions(sources).map(
+    (path) => `x-zkd: compose ignores it in the included file ${path}, so move it to the project's own file`,
+  );
   const settings = await readProjectExtension(extensions['x-zkd'], folder, problems);
   const services: ProjectService[] = [];
   for (const [name, service] of sortServices(active)) {
