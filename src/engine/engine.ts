@@ -57,6 +57,10 @@ export interface ImageSummary {
   readonly command?: readonly string[];
   /** The ports of the image's EXPOSE instructions. Only `findImage` returns them. */
   readonly exposedPorts?: readonly Omit<ExposedPort, 'bindings'>[];
+  /** Whether the image defines a health check. Only `findImage` returns it. */
+  readonly hasHealthCheck?: boolean;
+  /** When the image was last pulled or tagged, if the engine knows that. Only `findImage` returns it. */
+  readonly taggedAt?: string;
   readonly createdAt: string;
 }
 

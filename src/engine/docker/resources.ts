@@ -22,7 +22,9 @@ export interface DockerImage {
     Entrypoint?: Nullable<readonly string[]>;
     Cmd?: Nullable<readonly string[]>;
     ExposedPorts?: Nullable<Record<string, unknown>>;
+    Healthcheck?: Nullable<{ Test?: Nullable<readonly string[]> }>;
   }>;
+  readonly Metadata?: Nullable<{ LastTagTime?: string }>;
 }
 
 /** An entry of `GET /networks`, and `GET /networks/{id}`. */
@@ -50,6 +52,7 @@ export function toImageSummary({
   Created,
   Labels: listed,
   Config,
+  Metadata,
 }: DockerImage): ImageSummary {
   const references = [...(RepoTags ?? []), ...(RepoDigests ?? [])].filter((reference) => !reference.includes('<none>'));
   const createdAt = typeof Created === 'number' ? new Date(Created * 1000).toISOString() : toUtc(Created ?? '');
@@ -58,6 +61,8 @@ export function toImageSummary({
     env: Object.fromEntries((Config.Env ?? []).map(parseEnvEntry)),
     command: [...(Config.Entrypoint ?? []), ...(Config.Cmd ?? [])],
     exposedPorts: exposedPorts(Config.ExposedPorts).map(({ port, protocol }) => ({ port, protocol })),
+    hasHealthCheck: (Config.Healthcheck?.Test?.[0] ?? 'NONE') !== 'NONE',
+    taggedAt: Metadata?.LastTagTime,
   };
   return { id: Id, references, labels, createdAt, ...inspected };
 }

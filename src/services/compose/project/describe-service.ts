@@ -1,12 +1,11 @@
 /** Describes a service of compose's model in zkd's terms. Pure. */
 import type { ExecOptions } from '../../../engine/index.js';
 import { namedServices } from '../../registry/index.js';
+import { parseGoDuration } from './go-duration.js';
 import { hashSharingService, listSharedServices } from './hashes.js';
 import type { HookModel, Model, MountModel, ServiceModel } from './model.js';
 import type { Dependency, ProjectService, ServiceMount, Sharing } from './project.js';
 import type { ServiceExtension } from './read-extensions.js';
-
-const UNITS_MS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
 
 export function describeService(
   name: string,
@@ -20,7 +19,9 @@ export function describeService(
     name,
     image,
     isBuilt: service.build !== undefined,
+    hasImageName: service.image !== undefined,
     pullPolicy: service.pull_policy,
+    hasHealthCheck: hasHealthCheck(service),
     hasRestartPolicy: (service.restart ?? 'no') !== 'no',
     replicas: service.scale ?? service.deploy?.replicas ?? 1,
     dependencies: listDependencies(service),
@@ -28,6 +29,7 @@ export function describeService(
     registeredNames: namedServices({ image, labels, env: Object.fromEntries(variables), exposedPorts: [] }),
     containerName: service.container_name,
     hasFixedPort: hasFixedPort(service),
+    portCapacity: countPortCapacity(service),
     mounts: (service.volumes ?? []).map((mount) => describeMount(mount, model)),
     networks: Object.keys(service.networks ?? {}).map((key) => model.networks?.[key]?.name ?? key),
     hostNames: listHostNames(name, service, model),
@@ -87,6 +89,21 @@ function hasFixedPort({ ports = [], networks = {}, network_mode: mode }: Service
   return isPublished || hasAddress || mode === 'host';
 }
 
+/** A container takes one port of a range for each mapping to that range. */
+function countPortCapacity({ ports = [] }: ServiceModel): number {
+  const byRange = Map.groupBy(ports, ({ host_ip: host, protocol, published }) => [host, protocol, published].join());
+  const capacities = Array.from(byRange.values(), (mappings) => {
+    const [first, last] = String(mappings[0]?.published).split('-').map(Number);
+    return first === undefined || last === undefined ? Infinity : Math.floor((last - first + 1) / mappings.length);
+  });
+  return Math.min(...capacities);
+}
+
+function hasHealthCheck({ healthcheck: { test = [], disable } = {} }: ServiceModel): boolean | undefined {
+  if (disable === true) return false;
+  return test.length === 0 ? undefined : test[0] !== 'NONE';
+}
+
 function describeMount(
   { type, source, target, read_only: isReadOnly = false }: MountModel,
   model: Model,
@@ -100,10 +117,4 @@ function describeHook({ command = [], user, privileged, working_dir: folder, env
     value === null ? [] : [[key, value] as const],
   );
   return { command, user, isPrivileged: privileged, workingDirectory: folder, env: Object.fromEntries(variables) };
-}
-
-/** Parses a duration such as `1m30s`. Unlike zkd's own durations, it can be 0. Units below a millisecond count as 0. */
-function parseGoDuration(text: string): number {
-  const parts = text.matchAll(/(?<![\d.])([\d.]+)([^\d.]+)/g);
-  return parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (UNITS_MS[unit] ?? 0), 0);
 }

@@ -6,3 +6,4 @@ export { observeProject } from './observe.js';
 export { openCompose } from './open-compose.js';
 export { findOutdatedReason } from './outdated.js';
 export { readProject } from './read-project.js';
+export { parseGoDuration } from './go-duration.js';

@@ -27,7 +27,8 @@ export interface ServiceModel {
   readonly environment?: Readonly<Record<string, string | null>>;
   readonly container_name?: string;
   readonly hostname?: string;
-  readonly ports?: readonly { readonly target: number; readonly published?: string | number }[];
+  readonly healthcheck?: { readonly test?: readonly string[]; readonly disable?: boolean };
+  readonly ports?: readonly PortModel[];
   readonly volumes?: readonly MountModel[];
   readonly volumes_from?: readonly string[];
   readonly networks?: Readonly<Record<string, AttachmentModel | null>>;
@@ -37,6 +38,13 @@ export interface ServiceModel {
   readonly stop_grace_period?: string;
   readonly post_start?: readonly HookModel[];
   readonly pre_stop?: readonly HookModel[];
+}
+
+interface PortModel {
+  readonly target: number;
+  readonly published?: string | number;
+  readonly host_ip?: string;
+  readonly protocol?: string;
 }
 
 export interface HookModel {

@@ -37,7 +37,11 @@ export interface ProjectService {
   /** The name of the image, also if compose builds it. */
   readonly image: string;
   readonly isBuilt: boolean;
+  /** Whether the file names the image. Otherwise, compose never pulls it. */
+  readonly hasImageName: boolean;
   readonly pullPolicy: string | undefined;
+  /** Whether the file sets or disables the health check. Undefined if the image decides. */
+  readonly hasHealthCheck: boolean | undefined;
   readonly hasRestartPolicy: boolean;
   readonly replicas: number;
   readonly dependencies: readonly Dependency[];
@@ -51,6 +55,8 @@ export interface ProjectService {
   readonly containerName: string | undefined;
   /** Whether it publishes a fixed port of the host, or has a fixed address. */
   readonly hasFixedPort: boolean;
+  /** How many containers fit into the ranges of host ports that it publishes. Infinite without a range. */
+  readonly portCapacity: number;
   readonly mounts: readonly ServiceMount[];
   /** The engine's names of its networks. */
   readonly networks: readonly string[];

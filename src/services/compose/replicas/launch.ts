@@ -7,6 +7,7 @@ import type { ServiceRun } from './plan.js';
 
 /** The flag for orphans overrides COMPOSE_REMOVE_ORPHANS, with which compose would remove them without a drain. */
 const UP = ['up', '--detach', '--no-deps', '--no-build', '--remove-orphans=false'];
+const REFRESHING_POLICY = /^(always|daily|weekly|every_.*)$/;
 
 /** Returns the service's containers by rising number. */
 export async function listContainers({ service, project, context }: ServiceRun): Promise<readonly ContainerDetails[]> {
@@ -16,7 +17,9 @@ export async function listContainers({ service, project, context }: ServiceRun):
 
 function runUp({ service, compose, context }: ServiceRun, flags: readonly string[]): Promise<void> {
   context.signal.throwIfAborted();
-  return compose.run([...UP, ...flags, '--', service.name]);
+  // The image has been provided, and another pull could replace it, or give two replicas different ones.
+  const pull = REFRESHING_POLICY.test(service.pullPolicy ?? '') ? ['--pull', 'missing'] : [];
+  return compose.run([...UP, ...pull, ...flags, '--', service.name]);
 }
 
 /** With a count below that of the existing containers, including stopped ones, compose would remove the newest. */

@@ -55,7 +55,7 @@ async function findCause(
   { containers, outdated }: ServiceState,
   run: ServiceRun | undefined,
 ): Promise<string | undefined> {
-  const cause = findInterruptionCause(service, containers);
+  const cause = findInterruptionCause(service, { containers, outdated });
   if (cause !== undefined || !run) return cause;
   if (!(await willBeRegistered(service, run.context.engine))) return 'it is no longer registered';
   const folder = await findDataFolder(run, outdated);

@@ -1,9 +1,12 @@
-/** The checks of `compose up` that need neither ZooKeeper nor the images. */
+/** The checks of `compose up` that need neither ZooKeeper nor a build or pull. */
 import type { Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import { rejectResourceDrift, type ProjectService } from '../project/index.js';
 import { rejectSecondZooKeeper } from '../zookeeper/index.js';
 import { listApplications, registeredNameOf, type ProjectUpRequest } from './context.js';
+import { listAwaitedServices, rejectUncheckedDependencies } from './health-checks.js';
+import { changesImage, planImages } from './image-plan.js';
+import { findImages } from './images.js';
 
 /** Rejects with `usage` if the keys of a service contradict each other, and like `rejectResourceDrift`. */
 export async function checkProject(request: ProjectUpRequest, engine: Engine): Promise<void> {
@@ -13,7 +16,16 @@ export async function checkProject(request: ProjectUpRequest, engine: Engine): P
       throw new ZkdError('usage', `Service "${service.name}" ${problem}`, { details: { service: service.name } });
   }
   await rejectSecondZooKeeper(request, engine);
+  await checkDependencies(request, engine);
   await rejectResourceDrift(request.project, engine, request.compose);
+}
+
+/** An image that is about to be built or pulled is checked after that. */
+async function checkDependencies({ project, builds }: ProjectUpRequest, engine: Engine): Promise<void> {
+  if (listAwaitedServices(project).length === 0) return;
+  const images = await findImages(project.services, engine);
+  const plan = planImages(project.services, images, builds);
+  rejectUncheckedDependencies(project, new Map([...images].filter(([name]) => !changesImage(plan, name))));
 }
 
 function findProblem(service: ProjectService): string | undefined {

@@ -1,12 +1,13 @@
 /** The waits of `compose up`: for the conditions of `depends_on`, and at the end for the whole project. */
 import type { ContainerDetails } from '../../../engine/index.js';
-import { hasCode, messageOf, ZkdError } from '../../../errors.js';
+import { hasCode, messageOf } from '../../../errors.js';
 import { settleAll } from '../../../runtime/async/settle-all.js';
 import { step } from '../../../runtime/step-observer.js';
 import { effectiveHealth, isDrained, readMarks } from '../../registry/index.js';
 import { awaitBalanced, awaitCondition, awaitRegistered } from '../../serving/index.js';
 import { observeProject, type Dependency, type Project, type ProjectService } from '../project/index.js';
 import type { ProjectUpContext } from './context.js';
+import { noHealthCheckError } from './health-checks.js';
 
 /** Rejects like `awaitCondition`. A dependency that is not required causes only a warning. */
 export async function awaitDependencies(
@@ -22,7 +23,7 @@ export async function awaitDependencies(
     try {
       await awaitDependency(dependency, observed.containers.get(dependency.service) ?? [], context);
     } catch (error) {
-      if (dependency.isRequired || !hasCode(error, 'negative', 'timeout')) throw error;
+      if (dependency.isRequired || !hasCode(error, 'negative', 'timeout', 'usage')) throw error;
       context.observer.warn(`Service "${name}" starts without its optional dependency: ${messageOf(error)}`);
     }
   };
@@ -37,10 +38,7 @@ async function awaitDependency(
 ): Promise<void> {
   const needsHealth = condition === 'service_healthy';
   const isUnchecked = containers.some((one) => one.state === 'running' && effectiveHealth(one) === null);
-  if (needsHealth && isUnchecked)
-    throw new ZkdError('usage', `Service "${service}" has no health check, which service_healthy requires`, {
-      details: { service },
-    });
+  if (needsHealth && isUnchecked) throw noHealthCheckError(service);
   await settleAll(containers.map((one) => awaitCondition(one, needsHealth ? 'healthy' : 'completed', context)));
 }
 
