@@ -46,7 +46,7 @@ async function readDocuments(path: string, folder: string, isIncluded: boolean):
     // A pipe has only one reader, which is compose.
     if (!(await stat(path)).isFile()) return [];
     const documents = parseAllDocuments(await readFile(path, 'utf8'), { logLevel: 'error', merge: true });
-    const contents = documents.map((document): unknown => document.toJS({ maxAliasCount: -1 }));
+    const contents = documents.map((document) => document.toJS({ maxAliasCount: -1 }) as unknown);
     return contents.map((content) => ({ path, folder, isIncluded, content }));
   };
   return read().catch(ignoreError('Compose reports a file that is missing or invalid', { fallback: [] }));
