@@ -9,6 +9,7 @@ import { observeProject } from '../project/index.js';
 import { planService } from '../replicas/index.js';
 import { planServiceBalancer, type BalancerPlan } from './balancers.js';
 import { listApplications, registeredNameOf, type ProjectUpContext, type ProjectUpRequest } from './context.js';
+import { rejectUncheckedServers } from './health-checks.js';
 import { planKeys, type KeysPlan } from './keys.js';
 import { NetworkTurns } from './network-turns.js';
 import { runInOrder } from './order.js';
@@ -74,8 +75,9 @@ async function planServices(
   engine: Engine,
   context: ProjectUpContext | undefined,
 ): Promise<PlannedServices> {
-  const { project, compose } = request;
+  const { project, compose, zookeeper } = request;
   const observed = await observeProject(project, engine);
+  if (zookeeper.kind === 'service') rejectUncheckedServers(project, zookeeper.services, observed);
   const planning = listApplications(request).map(
     async (service) => [service, await planService(service, { project, compose, observed }, context)] as const,
   );

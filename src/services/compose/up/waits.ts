@@ -3,11 +3,11 @@ import type { ContainerDetails } from '../../../engine/index.js';
 import { hasCode, messageOf } from '../../../errors.js';
 import { settleAll } from '../../../runtime/async/settle-all.js';
 import { step } from '../../../runtime/step-observer.js';
-import { effectiveHealth, isDrained, readMarks } from '../../registry/index.js';
+import { isDrained, readMarks } from '../../registry/index.js';
 import { awaitBalanced, awaitCondition, awaitRegistered } from '../../serving/index.js';
 import { observeProject, type Dependency, type Project, type ProjectService } from '../project/index.js';
 import type { ProjectUpContext } from './context.js';
-import { noHealthCheckError } from './health-checks.js';
+import { noHealthCheckError, runsUnchecked } from './health-checks.js';
 
 /** Rejects like `awaitCondition`. A dependency that is not required causes only a warning. */
 export async function awaitDependencies(
@@ -37,8 +37,7 @@ async function awaitDependency(
   context: ProjectUpContext,
 ): Promise<void> {
   const needsHealth = condition === 'service_healthy';
-  const isUnchecked = containers.some((one) => one.state === 'running' && effectiveHealth(one) === null);
-  if (needsHealth && isUnchecked) throw noHealthCheckError(service);
+  if (needsHealth && containers.some(runsUnchecked)) throw noHealthCheckError(service);
   await settleAll(containers.map((one) => awaitCondition(one, needsHealth ? 'healthy' : 'completed', context)));
 }
 

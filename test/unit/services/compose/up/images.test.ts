@@ -2,8 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { describeService } from '../../../../../src/services/compose/project/describe-service.js';
 import type { ProjectService } from '../../../../../src/services/compose/project/index.js';
 import type { ServiceModel } from '../../../../../src/services/compose/project/model.js';
-import type { ImageSummary } from '../../../../../src/engine/index.js';
-import { rejectUncheckedDependencies } from '../../../../../src/services/compose/up/health-checks.js';
+import type { ContainerDetails, ImageSummary } from '../../../../../src/engine/index.js';
+import {
+  rejectUncheckedDependencies,
+  rejectUncheckedServers,
+} from '../../../../../src/services/compose/up/health-checks.js';
 import { planImages } from '../../../../../src/services/compose/up/image-plan.js';
 
 const serviceOf = (name: string, model: ServiceModel): ProjectService =>
@@ -65,5 +68,15 @@ describe('a dependency with service_healthy', () => {
     const check = (): void => rejectUncheckedDependencies({ services }, images);
     if (isRejected) expect(check).toThrow('"db" has no health check');
     else expect(check).not.toThrow();
+  });
+
+  it('needs one in its running container only if that is a ZooKeeper server, which is not recreated', () => {
+    const services = [
+      serviceOf('zk', { healthcheck: { test: ['CMD', 'true'] } }),
+      serviceOf('web', { depends_on: { zk: { condition: 'service_healthy' } } }),
+    ];
+    const containers = new Map([['zk', [{ state: 'running', health: null, labels: {} } as ContainerDetails]]]);
+    expect(() => rejectUncheckedServers({ services }, ['zk'], { containers })).toThrow('"zk" has no health check');
+    expect(() => rejectUncheckedServers({ services }, [], { containers })).not.toThrow();
   });
 });
