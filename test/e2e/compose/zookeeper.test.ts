@@ -274,4 +274,25 @@ describe('a project without a ZooKeeper', () => {
     expect(await fail(first, `compose up ${target}`)).toMatchObject({ exitCode: 4, details: { container: stranger } });
     expect(await listResources(first)).toEqual([]);
   });
+
+  itInSoak('adopts a balancer of "lb up" only if that has no replicas outside the project', async () => {
+    const { cluster } = await ensembles.share(1);
+    const target = `--cluster ${cluster.name}`;
+    const project = await createProject(ensembles);
+    const service = project.name;
+    const { 'x-zkd': extension, ...api } = { ...LISTENER, labels: { 'zkd.service': service, 'zkd.port': '8080' } };
+    const networks = { default: { name: cluster.network, external: true } };
+    await project.write({ services: { api }, networks });
+    await run(project, `compose up ${target}`);
+    await run(project, `lb up ${service} --mode tcp --image ${api.image} ${target}`);
+    await project.write({ services: { api: { ...api, 'x-zkd': extension } }, networks });
+    const stopped = `${service}-stopped`;
+    await docker('create', '--name', stopped, '--network', cluster.network, '-l', `zkd.service=${service}`, api.image);
+    expect(await fail(project, `compose up ${target}`)).toMatchObject({ exitCode: 4, details: { container: stopped } });
+
+    await docker('rm', '--volumes', stopped);
+    await run(project, `compose up ${target}`);
+    const { stdout } = await run(project, 'compose down --json');
+    expect(JSON.parse(stdout)).toMatchObject({ balancers: [`zkd-lb-${service}`] });
+  });
 });

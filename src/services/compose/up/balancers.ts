@@ -13,6 +13,7 @@ import {
 } from '../../balancer/index.js';
 import { balancerNameOf } from '../../registry/index.js';
 import type { ProjectService } from '../project/index.js';
+import { rejectTakenBalancer } from '../zookeeper/index.js';
 import { registeredNameOf, type BalancerContext, type ProjectUpRequest } from './context.js';
 import type { BalancerChange } from './result.js';
 
@@ -44,6 +45,7 @@ export async function planServiceBalancer(
   const options: NamedOptions = { ...identity, settings, certificate, pull, timeoutMs };
   const own = all.find((balancer) => balancer.name === name && balancer.creation.project === project.name);
   const existing = current.find((balancer) => balancer.name === name);
+  if (existing && !own) await rejectTakenBalancer(existing, engine);
   // The user may have selected another ZooKeeper by mistake, but the file says for certain which one it has.
   if (own && !existing && zookeeper.kind !== 'external') return planMove(own, options, context);
   return planUpdate(options, existing, context);

@@ -1,7 +1,7 @@
 /** Decides which ZooKeeper a compose project uses, and prepares it. */
 export { findProjectZooKeeper, type ProjectZooKeeper } from './choose.js';
 export { buildEnsembleRequest, findOwnEnsemble } from './ensemble.js';
-export { rejectTakenNames } from './name-conflicts.js';
+export { rejectTakenBalancer, rejectTakenNames } from './name-conflicts.js';
 export { createDefaultNetwork, findDefaultNetwork } from './network.js';
 export {
   emptyEnsembleQuestion,

@@ -2,7 +2,8 @@
 import { COMPOSE_LABEL, type ContainerSummary, type Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import { listRegistrations, viewEngine } from '../../registry/index.js';
+import type { Balancer } from '../../balancer/index.js';
+import { labelledService, listRegistrations, viewEngine } from '../../registry/index.js';
 import type { Project } from '../project/index.js';
 
 interface RegistryAccess {
@@ -22,6 +23,23 @@ export async function rejectTakenNames(project: Project, { engine, session, root
     const holder = containers.find(({ id }) => id === container?.id);
     if (holder && ownerOf(holder) !== project.name) throw takenNameError(service, holder, project);
   }
+}
+
+/** Rejects with `conflict` if a balancer of `lb up` has replicas outside any project, even if they are stopped. */
+export async function rejectTakenBalancer({ name, creation }: Balancer, engine: Engine): Promise<void> {
+  const { service, network } = creation;
+  const containers = await engine.listContainers({});
+  const neighbours = containers.filter(({ networks }) => networks.some((each) => each.name === network));
+  const replica = neighbours.find((each) => ownerOf(each) === undefined && labelledService(each.labels) === service);
+  if (!replica) return;
+  throw new ZkdError(
+    'conflict',
+    `Balancer ${name} belongs to container ${replica.name}, which is not part of the project`,
+    {
+      suggestions: ['Change the label zkd.service, or remove that container'],
+      details: { service, container: replica.name },
+    },
+  );
 }
 
 /** An image that compose has built passes the project's label on to any container, but not that of the hash. */
