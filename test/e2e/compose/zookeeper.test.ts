@@ -225,11 +225,11 @@ describe('a project with its own ZooKeeper', () => {
   });
 
   itInSoak("removes its own balancer, whichever ZooKeeper that follows, and not another project's", async () => {
-    const { cluster } = await ensembles.share(1);
-    const networks = { shared: { name: cluster.network, external: true } };
-    const api = { ...LISTENER, networks: ['shared'], labels: { 'zkd.service': 'twin', 'zkd.port': '8080' } };
-    const file = { services: { api, zookeeper: SERVER }, networks };
-    const [first, second] = await Promise.all([createProject(ensembles, file), createProject(ensembles, file)]);
+    const [first, second] = await Promise.all([createProject(ensembles), createProject(ensembles)]);
+    const networks = { shared: { name: `${first.name}-shared`, external: true } };
+    await docker('network', 'create', networks.shared.name);
+    const api = { ...LISTENER, networks: ['shared'] };
+    for (const project of [first, second]) await project.write({ services: { api, zookeeper: SERVER }, networks });
     await Promise.all([run(first, 'compose up'), run(second, 'compose up')]);
     const removeBalancers = async (project: TestProject): Promise<unknown> =>
       (JSON.parse((await run(project, 'compose down --json')).stdout) as { balancers: unknown }).balancers;

@@ -59,4 +59,6 @@ export async function takeInventory(project: Project, zookeeper: ProjectZooKeepe
 
 /** Returns the paths of a server's anonymous volumes that can hold data. */
 export const listAnonymousData = ({ volumes }: ContainerSummary): string[] =>
-  Object.entries(volumes).flatMap(([path, name]) => (isAnonymousVolume(name) && !NO_DATA.test(path) ? path : []));
+  Object.entries(volumes)
+    .flatMap(([path, name]) => (isAnonymousVolume(name) && !NO_DATA.test(path) ? path : []))
+    .sort();
