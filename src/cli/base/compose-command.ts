@@ -92,7 +92,7 @@ export abstract class ComposeCommand<Result extends object> extends DeploymentCo
   async #startServers(context: ActionContext): Promise<ZooKeeperStart> {
     const { compose, project, zookeeper } = await this.openProject();
     if (zookeeper.kind === 'external') {
-      if (zookeeper.doubt !== undefined) await this.#reportUsualTarget(zookeeper.doubt);
+      if (zookeeper.warning !== undefined) await this.#reportUsualTarget(zookeeper.warning);
       return { steps: [], changed: false, isServing: true };
     }
     const { startEnsemble, startOwnService } = await import('../shared/project-zookeeper.js');
@@ -114,9 +114,9 @@ export abstract class ComposeCommand<Result extends object> extends DeploymentCo
     return zookeeper.kind === 'managed' ? startEnsemble(start) : startOwnService(zookeeper.services, start);
   }
 
-  async #reportUsualTarget(doubt: string): Promise<void> {
+  async #reportUsualTarget(warning: string): Promise<void> {
     const target = await this.targets.first().catch(ignoreError('The connection reports it'));
-    this.output.printWarning(`zkd uses ${target?.name ?? 'the usual target'}, because ${doubt}`);
+    this.output.printWarning(`zkd uses ${target?.name ?? 'the usual target'}, because ${warning}`);
   }
 
   /** Starts an agent for this project, unless its ZooKeeper has one. Call this only while ZooKeeper serves. */

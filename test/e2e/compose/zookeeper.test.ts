@@ -216,10 +216,10 @@ describe('a project with its own ZooKeeper', () => {
     await run(project, 'znode create /kept yes --docker .');
     await project.write({ services: { api: LISTENER, zookeeper: SERVER } });
     const before = await listResources(project);
-    const refusal = await fail(project, 'compose up');
-    expect(refusal).toMatchObject({ exitCode: 12, details: { cluster: project.name } });
+    const rejection = await fail(project, 'compose up');
+    expect(rejection).toMatchObject({ exitCode: 12, details: { cluster: project.name } });
     expect(await listResources(project)).toEqual(before);
-    await followAll(project, refusal);
+    await followAll(project, rejection);
     expect((await run(project, 'znode get /kept --docker .')).stdout).toBe('yes');
     await run(project, 'compose status');
   });

@@ -9,8 +9,8 @@ import { hasClientPort, readCandidates, selectServers } from './recognize-servic
 export type ProjectZooKeeper =
   | { readonly kind: 'managed'; readonly cluster: string }
   | { readonly kind: 'service'; readonly services: string[] }
-  /** `doubt` says why a service that looks like a ZooKeeper is not used. */
-  | { readonly kind: 'external'; readonly doubt?: string };
+  /** `warning` says why a service that looks like a ZooKeeper is not used. */
+  | { readonly kind: 'external'; readonly warning?: string };
 
 export async function findProjectZooKeeper(
   project: Project,
@@ -26,7 +26,7 @@ export async function findProjectZooKeeper(
   const withPort = active.filter(hasClientPort).map(({ name }) => name);
   for (const names of [inactive, withPort])
     if (await runsServer(project, names, engine)) return { kind: 'service', services: names };
-  return { kind: 'external', doubt: describeDoubt(inactive, withPort) };
+  return { kind: 'external', warning: describeUnused(inactive, withPort) };
 }
 
 /** Returns whether a container of these services has the process of a server. */
@@ -41,7 +41,7 @@ async function runsServer(project: Project, services: readonly string[], engine:
   return processes.flat().some(isServerCommand);
 }
 
-function describeDoubt([inactive]: readonly string[], [withPort]: readonly string[]): string | undefined {
+function describeUnused([inactive]: readonly string[], [withPort]: readonly string[]): string | undefined {
   if (inactive !== undefined)
     return `the ZooKeeper service "${inactive}" is in an inactive profile, and does not run. To start it, pass --profile`;
   if (withPort === undefined) return undefined;
