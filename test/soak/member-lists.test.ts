@@ -1,8 +1,10 @@
-/** Hosts whose server.N lines differ. The scenarios share one ensemble. */
+/** Servers with wrong server.N lines. The scenarios on hosts share one ensemble. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Report } from '../../src/operations/doctor/report.js';
+import { officialService } from '../support/machines/compose-project.js';
 import { startSshHosts, type SshHost, type SshHosts } from '../support/machines/ssh-hosts.js';
 import { docker, succeed, useEnsembles } from '../support/scenario.js';
+import { ComposeUser } from '../support/scenarios/compose-user.js';
 import { Operator } from '../support/scenarios/outage.js';
 
 const ensembles = useEnsembles();
@@ -64,5 +66,36 @@ describe('the member lists of hosts', { tags: ['sshd', 'root'] }, () => {
     await setHost(second, 2, '0.0.0.0');
     await restart();
     expect((await diagnose()).checks.find(({ id }) => id === 'settings')).toMatchObject({ status: 'pass' });
+  });
+});
+
+describe('a member list that was copied with its 0.0.0.0', { tags: ['compose'], timeout: 600_000 }, () => {
+  const defineServer = (id: number, firstHost: string) => {
+    const lines = [firstHost, 'zk2', 'zk3'].map((host, index) => `server.${index + 1}=${host}:2888:3888;2181`);
+    return officialService({ ZOO_MY_ID: `${id}`, ZOO_SERVERS: lines.join(' ') });
+  };
+
+  it('is named as the cause, and its correction lets the first member join', async () => {
+    const services = Object.fromEntries([1, 2, 3].map((id) => [`zk${id}`, defineServer(id, '0.0.0.0')]));
+    const user = await ComposeUser.create(ensembles.name(), { services });
+    await user.compose('up --detach');
+    await expect.poll(() => user.compose('logs zk2'), { timeout: 120_000 }).toContain('with our own ID');
+    await user.zkd('znode create /app kept');
+
+    // The check "log" fails if the first member has dialled the others before their start.
+    const report = await user.askDoctor([0, 10]);
+    expect(report.conclusion.causes).toEqual([expect.stringContaining('server.1 is 0.0.0.0 in the member list')]);
+    expect(JSON.stringify(report)).not.toContain('same id');
+    const step = report.conclusion.nextSteps.find((text) => text.startsWith('In ZOO_SERVERS'));
+    expect(step).toContain('replace 0.0.0.0 in server.1 with zk1. Make the change for the services zk2 and zk3');
+    for (const id of [2, 3]) {
+      user.file.services[`zk${id}`] = defineServer(id, 'zk1');
+      await user.follow(step?.replace(/zk2$/, `zk${id}`));
+      const readStatus = () => user.compose(`exec -T zk${id} zkServer.sh status`);
+      await expect.poll(readStatus, { timeout: 120_000, interval: 2000 }).toContain('Mode:');
+    }
+    await user.zkd('cluster wait');
+    expect((await user.askDoctor()).conclusion.summary).toContain('3 of 3 servers are serving');
+    expect(await user.zkd('znode get /app')).toContain('kept');
   });
 });
