@@ -79,7 +79,10 @@ function suggestInspectingZnodes({ servers }: Facts): Suggestion {
   const locks = advice`To see who holds a lock, run "${cmd`zkd lock ls`}".`;
   // zkd cannot read the transaction logs of ClickHouse Keeper.
   if (servers.some(({ isKeeper }) => isKeeper)) return locks;
-  return advice`To see who has deleted znodes, run "${cmd`zkd znode history / --recursive --since 1h`}". ${locks}`;
+  const history = cmd`zkd znode history / --recursive --since 1h`;
+  const reachesFiles = servers.some(({ runtime, runsIn }) => (runtime ?? runsIn) !== undefined);
+  const access = reachesFiles ? '' : ' with --exec-via, --kube or --docker';
+  return advice`To see who has deleted znodes, run "${history}"${access}. ${locks}`;
 }
 
 /** Names all services that fail, because the causes have room for only a few. */

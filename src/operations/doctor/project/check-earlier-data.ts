@@ -34,7 +34,7 @@ const canStartOn = ({ snapshots }: Candidate, { servers }: Facts): boolean =>
 export function suggestRecovery(data: Candidate, facts: Facts, afterRestore: readonly Suggestion[] = []): Suggestion[] {
   const preview = suggestPreview(data);
   const restore = [
-    advice`Do not prune volumes. Bring the znodes back, because these servers cannot start without a snapshot: ${suggestRestore(data)}`,
+    advice`Do not prune volumes. These servers cannot start without a snapshot, so bring the znodes back, which also reverts their later values: ${suggestRestore(data)}`,
     ...afterRestore,
     suggestStartingApplications(data, findCommonProject(facts.servers)),
   ];

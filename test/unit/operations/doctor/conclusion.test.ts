@@ -388,6 +388,9 @@ describe('the conclusion', () => {
 
   it('ends with the commands for a deleted tree and a held lock only if the servers are healthy', () => {
     expect(reportOn([{}, {}, {}]).notes).toEqual([expect.stringMatching(/"zkd znode history .*"zkd lock ls"/)]);
+    expect(reportOn([{}, {}, {}]).notes.join()).not.toContain('--exec-via');
+    const servers = factsWith({}).servers.map((server) => ({ ...server, runtime: undefined }));
+    expect(reportOn([], { servers }).notes.join()).toContain('--since 1h" with --exec-via');
     expect(reportOn([STOPPED, {}, {}]).notes).toEqual([]);
     expect(reportOn([{ isKeeper: true }, {}, {}]).notes.join()).not.toContain('znode history');
   });
