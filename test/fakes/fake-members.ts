@@ -81,6 +81,8 @@ export class FakeMembers {
   #isBroken: (zooCfg: string) => boolean = () => false;
   /** Every four-letter word that was sent, as `word host:port`. */
   readonly queries: string[] = [];
+  /** The release that servers report in `srvr`, by the id of their image. The default is 3.9.3. */
+  readonly releases = new Map<string, string>();
   /** How many writes were logged, by round trips too. */
   writes = 0;
   /** A member that has missed this many writes gets the leader's whole tree. */
@@ -151,7 +153,7 @@ export class FakeMembers {
         port: address.port,
         leads: state.mode !== 'follower',
       });
-    if (word !== 'mntr') return srvr(state);
+    if (word !== 'mntr') return srvr(state, this.releases.get(server.container.spec.image));
     return `${mntr(state)}zk_watch_count\t${countWatches(this.znodes?.clients ?? [], address.port)}\n`;
   };
 
@@ -490,11 +492,10 @@ function rewrite({ files }: FakeContainer, zooCfg: string): void {
   files.put({ path: '/conf/zoo.cfg', content: kept.join('\n'), ...owner });
 }
 
-const srvr = ({
-  mode,
-  zxid,
-  znodes,
-}: State): string => `Zookeeper version: 3.9.3-c26634f34490bb0ea7a09cc51e05ede3b4e320ee, built on 2024-10-17 23:21 UTC
+const srvr = (
+  { mode, zxid, znodes }: State,
+  release = '3.9.3',
+): string => `Zookeeper version: ${release}-c26634f34490bb0ea7a09cc51e05ede3b4e320ee, built on 2024-10-17 23:21 UTC
 Latency min/avg/max: 0/0.5/3
 Received: 12
 Sent: 11

@@ -105,8 +105,7 @@ export async function dropClientParts(
   old: ObservedMember,
   context: ServerListContext,
 ): Promise<void> {
-  const ownRecord = readRecord(old.container.labels);
-  if (ownRecord && omitsClientParts(ownRecord)) return;
+  if (hasOwnClientPort(old)) return;
   let { members } = (await context.rollingSteps.awaitAll()).ensemble;
   let lastFailure: ReconfigFailure | undefined;
   const failure = await tryTwice(async () => {
@@ -114,7 +113,8 @@ export async function dropClientParts(
     // Without a list, nothing shows that an earlier attempt was committed.
     if (!listed) return lastFailure;
     if ([...listed.values()].every(({ clientPort }) => clientPort === undefined)) return undefined;
-    const releases = members.map(({ health }) => health.status?.version);
+    const affected = members.filter(({ observed }) => !observed || !hasOwnClientPort(observed));
+    const releases = affected.map(({ health }) => health.status?.version);
     refuseClosedPorts(context.record, releases);
     const existing = members.flatMap(({ observed }) => observed ?? []);
     await Promise.all(existing.map((observed) => pinPort(observed, context.placement)));
@@ -127,6 +127,12 @@ export async function dropClientParts(
       suggestions: [...suggestOptionalLogin(failure, context.record), 'Run the same command again'],
       details: { member: member.id },
     });
+}
+
+/** Returns whether a member was created for a list without client addresses, and so does not depend on them. */
+function hasOwnClientPort({ container }: ObservedMember): boolean {
+  const ownRecord = readRecord(container.labels);
+  return ownRecord !== undefined && omitsClientParts(ownRecord);
 }
 
 /** Waits for the members after a change of the list, and returns them. Rejects if it has closed their client ports. */

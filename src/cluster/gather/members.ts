@@ -56,7 +56,7 @@ export async function gatherMembers(
   const roll = needsHealth(planInput, observed) ? await readHealth(request, observed, context) : undefined;
   const upgrade = await checkImageChange(request, { imageId, view: roll?.view }, observed, context);
   const plan = planEnsemble({ ...planInput, ...(roll && { health: roll.health, upgrade }) }, observed);
-  await checkClientAddresses(plan.record, observed, roll?.view, context);
+  await checkClientAddresses(request, { record: plan.record, view: roll?.view }, observed, context);
   // A dry run has no image if it would have to pull one.
   if (plan.operations.length > 0 && imageId !== '') await checkHostFiles(context.engine, plan.record, observed);
   return plan;

@@ -2,7 +2,8 @@
 import type { Engine } from '../../../engine/index.js';
 import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import { lockedOutWarnings } from '../../model/lockouts.js';
-import { readRecord } from '../../model/record.js';
+import { closesUnlistedPort, hasClientAddresses } from '../../model/client-addresses.js';
+import { readRecord, type EnsembleRecord } from '../../model/record.js';
 import { findUnfinishedRenewals, suggestRenewal } from '../../model/renewal.js';
 import { DAY_MS, isRenewalDue, isTlsOnly, type User } from '../../model/security.js';
 import type { ObservedEnsemble } from '../../observe/observe.js';
@@ -35,6 +36,21 @@ function removalWarning(cluster: string, { name, id, pendingMembers, unknownMemb
   return advice`The removed ${certificate} may still be accepted by ${members}: ${listCommand}`;
 }
 
+function describeConversion(record: EnsembleRecord, { members }: EnsembleView): UnfinishedChange {
+  const { cluster, security } = record;
+  const kind = 'conversion';
+  const closing = members.map(({ health }) => health.status?.version).find(closesUnlistedPort);
+  if (closing === undefined || !hasClientAddresses(record)) {
+    const message = 'The ensemble is not secure yet, and still accepts clients without TLS';
+    return { kind, message, command: cmd`zkd cluster up ${cluster} --secure` };
+  }
+  const finding = `The ensemble accepts clients without TLS, and ZooKeeper ${closing} cannot close its plain ports`;
+  if (security?.goal === 'only')
+    return { kind, message: finding, command: cmd`zkd cluster up ${cluster} --secure --allow-plain` };
+  const message = `${finding}. To reject such clients, restore a backup into a new ensemble with --secure`;
+  return { kind, message, command: cmd`zkd cluster backup ${cluster} ${`${cluster}.tar.gz`}` };
+}
+
 export interface SecurityCheck {
   readonly unfinished: readonly UnfinishedChange[];
   /** The other findings, each with a suggested fix. */
@@ -51,10 +67,7 @@ export async function checkSecurity(engine: Engine, view: EnsembleView): Promise
   const isRotating = security.keys !== undefined && (await isRotationUnfinished(engine, observed));
 
   const unfinished: UnfinishedChange[] = [];
-  if (securityOf(view) !== 'secure') {
-    const message = 'The ensemble is not secure yet, and still accepts clients without TLS';
-    unfinished.push({ kind: 'conversion', message, command: cmd`zkd cluster up ${name} --secure` });
-  }
+  if (securityOf(view) !== 'secure') unfinished.push(describeConversion(record, view));
   if (otherUsers.length > 0) {
     const message = `A change to the users has not reached ${formatMemberIds(otherUsers.map(({ id }) => id))}`;
     unfinished.push({ kind: 'users', message, command: upCommand });
