@@ -57,6 +57,8 @@ export interface ImageSummary {
   readonly command?: readonly string[];
   /** The ports of the image's EXPOSE instructions. Only `findImage` returns them. */
   readonly exposedPorts?: readonly Omit<ExposedPort, 'bindings'>[];
+  /** The paths of the image's VOLUME instructions. Only `findImage` returns them. */
+  readonly volumes?: readonly string[];
   /** Whether the image defines a health check. Only `findImage` returns it. */
   readonly hasHealthCheck?: boolean;
   /** When the image was last pulled or tagged, if the engine knows that. Only `findImage` returns it. */

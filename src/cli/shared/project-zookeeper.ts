@@ -37,6 +37,8 @@ export interface ZooKeeperStart {
   readonly changed: boolean;
   /** It can be false only in a dry run. */
   readonly isServing: boolean;
+  /** The services of the file's own ZooKeeper that the user still has to recreate. */
+  readonly outdated?: readonly string[];
 }
 
 export interface StartContext extends UpContext {
@@ -63,14 +65,14 @@ const tryToConnect = ({ connect }: StartContext): Promise<ZooKeeperSession | und
 export async function startOwnService(services: readonly string[], context: StartContext): Promise<ZooKeeperStart> {
   const { project, compose, engine, observer, options, signal, timeoutMs } = context;
   const observed = await observeProject(project, engine);
-  const { stopped, warnings } = planOwnService(services, { project, compose, observed });
+  const { stopped, outdated, warnings } = await planOwnService(services, { project, compose, observed, engine });
   for (const warning of warnings) observer.warn(warning);
   const reconnections = await reconnectServers(services, observed, context);
   const steps = [...reconnections, ...stopped.map((service) => `start the ZooKeeper service ${service}`)];
   const changed = steps.length > 0;
   if (options.dryRun) {
     const isServing = stopped.length < services.length && (await tryToConnect(context)) !== undefined;
-    return { steps, changed, isServing };
+    return { steps, changed, isServing, outdated };
   }
   const start = (): Promise<void> =>
     compose.run(['up', '--detach', '--no-recreate', '--remove-orphans=false', ...stopped]);
@@ -78,7 +80,7 @@ export async function startOwnService(services: readonly string[], context: Star
   const wait = (): Promise<ZooKeeperSession> =>
     retryWhile(isStarting, () => context.connect(ATTEMPT_MS), { timeoutMs, signal, intervalMs: RETRY_INTERVAL_MS });
   await (changed ? step(context, 'wait until ZooKeeper serves', wait) : wait());
-  return { steps, changed, isServing: true };
+  return { steps, changed, isServing: true, outdated };
 }
 
 /** Undoes `releaseAlias` for a file that has its ZooKeeper service again. Returns the steps. */

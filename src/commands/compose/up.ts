@@ -5,7 +5,7 @@ import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { noAgentFlag } from '../../cli/flags/services/agent.js';
 import { HOLDER_SESSION_TIMEOUT } from '../../cli/flags/sessions/hold.js';
-import { renderProjectChanges } from '../../cli/render/compose/up.js';
+import { describeOutcome, renderProjectChanges } from '../../cli/render/compose/up.js';
 import { readKeysRequest, withRegistry } from '../../cli/shared/project-input.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
@@ -62,7 +62,7 @@ Run it again after every change. A registered service is replaced one replica at
     const plan = [...imageSteps, ...start.steps];
     const changed = start.changed || hasChanges(changes);
     const result = { project: request.project.name, plan, ...changes, changed, dryRun: this.isDryRun };
-    this.#print(result, request);
+    this.#print(result, request, start.outdated);
     return result;
   }
 
@@ -118,7 +118,7 @@ Run it again after every change. A registered service is replaced one replica at
     return createHolder({ context, sessions, signals, output, childReport, interruption: () => signal });
   }
 
-  #print(result: ComposeUpResult, { compose }: ProjectUpRequest): void {
+  #print(result: ComposeUpResult, { compose }: ProjectUpRequest, outdated: readonly string[] = []): void {
     const { output } = this;
     const { project, plan, orphans, changed, dryRun } = result;
     output.closeProgress();
@@ -127,8 +127,7 @@ Run it again after every change. A registered service is replaced one replica at
       const removal = compose.suggestZkd('up', ['--remove-orphans']);
       output.printWarning(advice`The ${kind} "${name}" has left the file. To remove it: ${removal}`);
     }
-    const outcome = dryRun ? 'would be changed' : 'deployed';
-    output.summarize(`${output.style.stdout.strong(project)}: ${changed ? outcome : 'nothing to do'}`);
+    output.summarize(`${output.style.stdout.strong(project)}: ${describeOutcome({ changed, dryRun }, outdated)}`);
     if (!dryRun) output.suggestNext(compose.suggestZkd('status'));
   }
 }

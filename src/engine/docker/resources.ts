@@ -22,6 +22,7 @@ export interface DockerImage {
     Entrypoint?: Nullable<readonly string[]>;
     Cmd?: Nullable<readonly string[]>;
     ExposedPorts?: Nullable<Record<string, unknown>>;
+    Volumes?: Nullable<Record<string, unknown>>;
     Healthcheck?: Nullable<{ Test?: Nullable<readonly string[]> }>;
   }>;
   readonly Metadata?: Nullable<{ LastTagTime?: string }>;
@@ -61,6 +62,7 @@ export function toImageSummary({
     env: Object.fromEntries((Config.Env ?? []).map(parseEnvEntry)),
     command: [...(Config.Entrypoint ?? []), ...(Config.Cmd ?? [])],
     exposedPorts: exposedPorts(Config.ExposedPorts).map(({ port, protocol }) => ({ port, protocol })),
+    volumes: Object.keys(Config.Volumes ?? {}),
     hasHealthCheck: (Config.Healthcheck?.Test?.[0] ?? 'NONE') !== 'NONE',
     taggedAt: Metadata?.LastTagTime,
   };

@@ -1,4 +1,5 @@
 /** Tests which ZooKeeper a compose project gets, and what `compose down` removes. */
+import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
 import { createProject, type TestProject } from '../../support/compose-project.js';
 import { itInSoak } from '../../support/run/long-forms.js';
@@ -145,6 +146,16 @@ describe('a project with its own ZooKeeper', () => {
     expect(await idOf(server)).toBe(id);
     expect((await run(project, 'compose down --dry-run')).stderr).toContain('/data and /datalog on anonymous volumes');
 
+    const mounted = { ...SERVER, volumes: ['data:/data', 'logs:/datalog'] };
+    await project.write({ services: { api: worker('api'), zookeeper: mounted }, volumes: { data: {}, logs: {} } });
+    const pending = await run(project, 'compose up');
+    expect(pending.stdout + pending.stderr).toContain('you still have to recreate zookeeper');
+    const steps = Array.from(pending.stderr.matchAll(/: ((?:mkdir|docker compose) .*)/g), ([, step]) => step);
+    await execa('sh', ['-ec', steps.join(' && ')], { cwd: project.folder, env: project.env });
+    expect(await idOf(server)).not.toBe(id);
+    await run(project, `cluster wait --docker ${project.name}/`);
+    expect((await run(project, 'znode get /kept --docker .')).stdout).toBe('yes');
+
     const aliased = { ...SERVER, networks: { default: { aliases: ['zookeeper'] } } };
     for (const services of [{ zookeeper: SERVER }, { old: aliased }]) {
       await project.write({ 'x-zkd': { cluster: CLUSTER }, services });
@@ -164,7 +175,7 @@ describe('a project with its own ZooKeeper', () => {
 
     const down = await project.zkd(['compose', 'down', '--volumes'], { env: { COMPOSE_REMOVE_ORPHANS: 'true' } });
     expect(down.exitCode, down.stderr).toBe(0);
-    expect(await listResources(project)).toEqual([server]);
+    expect(await listResources(project)).toEqual([server, `${project.name}_data`, `${project.name}_logs`].sort());
   });
 
   it('finds its data in a named volume after "down", and asks before it starts without it', async () => {

@@ -1,5 +1,5 @@
 /** Formats the result and the plan of `compose up`. */
-import { formatCount } from '../../../runtime/text/plural.js';
+import { formatCount, formatList } from '../../../runtime/text/plural.js';
 import type { ProjectChanges, ServiceChange } from '../../../services/compose/up/index.js';
 
 const PAST_TENSES: Readonly<Record<Exclude<ServiceChange['action'], 'none'>, string>> = {
@@ -14,6 +14,16 @@ const PAST_TENSES: Readonly<Record<Exclude<ServiceChange['action'], 'none'>, str
 };
 
 const indent = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
+
+/** `outdated` has the services of the project's own ZooKeeper that zkd has left as they are. */
+export function describeOutcome(
+  { changed, dryRun }: { readonly changed: boolean; readonly dryRun: boolean },
+  outdated: readonly string[],
+): string {
+  const outcome = dryRun ? 'would be changed' : 'deployed';
+  if (outdated.length === 0) return changed ? outcome : 'nothing to do';
+  return `${changed ? outcome : 'unchanged'}, but you still have to recreate ${formatList(outdated)}`;
+}
 
 /** A dry run lists the steps below each line. No line has the value of a key. */
 export function renderProjectChanges(changes: ProjectChanges, isDryRun: boolean): string[] {

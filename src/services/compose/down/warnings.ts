@@ -2,15 +2,17 @@
 import type { ActionContext } from '../../../action-context.js';
 import { findEnsembleOwner, projectEnsembleName } from '../../../cluster/index.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
-import type { Compose, Project } from '../project/index.js';
+import type { Compose, Project, ServiceMount } from '../project/index.js';
 import { listAnonymousData, type Inventory } from './inventory.js';
 
-export function describeAnonymousData({ servers }: Inventory): string[] {
+/** New volumes would be empty, so the advice is to mount those that have the data. */
+export function describeAnonymousData({ servers }: Inventory, mounted: readonly ServiceMount[]): string[] {
   return servers.flatMap((server) => {
-    const paths = listAnonymousData(server);
+    const isInFile = (path: string): boolean => mounted.some(({ source }) => source === server.volumes[path]);
+    const paths = listAnonymousData(server).filter((path) => !isInFile(path));
     if (paths.length === 0) return [];
-    const names = paths.map((path) => server.volumes[path]).join(', ');
-    return `${server.name} has ${paths.join(' and ')} on anonymous volumes, so the next "up" starts without their data. Mount named volumes there. The data remains in ${names}`;
+    const mounts = paths.map((path) => `${server.volumes[path]} at ${path}`).join(' and ');
+    return `${server.name} has ${paths.join(' and ')} on anonymous volumes, so the next "up" starts without their data. To keep it, declare these volumes in the file with "external: true", and mount them before that: ${mounts}`;
   });
 }
 

@@ -1,6 +1,6 @@
 /** Reads a compose project through docker compose, and finds its containers. */
 export type { Compose, ComposeSelection } from './client.js';
-export type { Dependency, ObservedProject, Project, ProjectService } from './project.js';
+export type { Dependency, ObservedProject, Project, ProjectService, ServiceMount } from './project.js';
 export { findResourceDrift, rejectResourceDrift } from './drift.js';
 export { observeProject } from './observe.js';
 export { openCompose } from './open-compose.js';

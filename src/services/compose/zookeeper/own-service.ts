@@ -1,6 +1,6 @@
 /** Plans the start of a project's own ZooKeeper. zkd never recreates its servers, because only the user knows how. */
-import type { ContainerDetails } from '../../../engine/index.js';
-import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import type { ContainerDetails, Engine } from '../../../engine/index.js';
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import {
   findOutdatedReason,
   type Compose,
@@ -8,10 +8,13 @@ import {
   type Project,
   type ProjectService,
 } from '../project/index.js';
+import { describeRecreation } from './recreation.js';
 
 export interface OwnServicePlan {
   /** The services that lack a running container. */
   readonly stopped: readonly string[];
+  /** The services whose containers differ from the file. */
+  readonly outdated: readonly string[];
   readonly warnings: readonly Suggestion[];
 }
 
@@ -19,9 +22,10 @@ interface ProjectState {
   readonly project: Project;
   readonly compose: Compose;
   readonly observed: ObservedProject;
+  readonly engine: Engine;
 }
 
-export function planOwnService(names: readonly string[], state: ProjectState): OwnServicePlan {
+export async function planOwnService(names: readonly string[], state: ProjectState): Promise<OwnServicePlan> {
   const { project, observed } = state;
   const services = project.services.filter(({ name }) => names.includes(name));
   const containersOf = ({ name }: ProjectService): readonly ContainerDetails[] => observed.containers.get(name) ?? [];
@@ -29,20 +33,10 @@ export function planOwnService(names: readonly string[], state: ProjectState): O
     containersOf(service).filter((container) => container.state === 'running').length < service.replicas;
   const isOutdated = (service: ProjectService): boolean =>
     containersOf(service).some((container) => findOutdatedReason(service, container, observed) !== undefined);
-  const outdated = services.filter(isOutdated).map(({ name }) => name);
+  const outdated = services.filter(isOutdated).map((service) => ({ service, containers: containersOf(service) }));
   return {
     stopped: services.filter(isStopped).map(({ name }) => name),
-    warnings: outdated.length > 0 ? describeRecreation(outdated, state) : [],
+    outdated: outdated.map(({ service }) => service.name),
+    warnings: outdated.length > 0 ? await describeRecreation(outdated, state) : [],
   };
-}
-
-function describeRecreation(services: readonly string[], { project, compose }: ProjectState): Suggestion[] {
-  const wait = cmd`zkd cluster wait --docker ${`${project.name}/`}`;
-  return [
-    `The definition of ZooKeeper has changed (${services.join(', ')}), but zkd leaves its servers running. Recreate one server at a time`,
-    ...services.flatMap((service) => [
-      advice`Recreate ${service}: ${compose.suggest(['up', '--detach', '--no-deps', service])}`,
-      advice`Wait until it serves: ${wait}`,
-    ]),
-  ];
 }
