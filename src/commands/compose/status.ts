@@ -6,9 +6,9 @@ import { withRenderedFixes } from '../../cli/shared/services-status.js';
 import { checkStatus, withRenderedSuggestions, type StatusResult } from '../../cluster/index.js';
 import { hasCode, messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import type { Suggestion } from '../../runtime/text/suggestion.js';
+import { uniqueSuggestions, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
 import { checkExternalServers } from '../../servers/health/index.js';
-import { readProjectStatus, type ServingZooKeeper } from '../../services/compose/status/index.js';
+import { readProjectStatus, startWithProject, type ServingZooKeeper } from '../../services/compose/status/index.js';
 import { AgentStore } from '../../services/registry/detached/index.js';
 
 export default class ComposeStatus extends ComposeCommand<ProjectStatusDocument> {
@@ -31,12 +31,17 @@ Exits with 0 if everything is healthy and matches the file, and otherwise with 1
     const keys = await readKeysRequest(project, this.context, this.output);
     const members = await this.#checkMembers().catch(describeAbsence);
     const serving = typeof members === 'string' ? members : await this.#connect(members).catch(describeAbsence);
-    const status = await readProjectStatus({ ...keys, project, zookeeper, serving }, await this.actionContext());
+    const status = await readProjectStatus(
+      { ...keys, project, compose, zookeeper, serving },
+      await this.actionContext(),
+    );
     const { output } = this;
     const render = (suggestions: readonly Suggestion[]): string[] => output.suggestions.render(suggestions);
     const { differences } = status;
     const problems = withRenderedFixes(status.problems, output);
-    const servers = typeof members === 'string' ? undefined : members;
+    const up = compose.suggestZkd('up');
+    const checked = typeof members === 'string' ? undefined : members;
+    const servers = checked && zookeeper.kind === 'managed' ? withProjectStart(checked, up) : checked;
     const document = {
       project: project.name,
       healthy: servers?.healthy === true && problems.length === 0 && differences.length === 0,
@@ -48,12 +53,13 @@ Exits with 0 if everything is healthy and matches the file, and otherwise with 1
     if (document.healthy) return document;
     setExitCode('negative');
     const preview = differences.length > 0 ? [compose.suggestZkd('up', ['--dry-run'])] : [];
-    const suggestions = [...(servers?.suggestions ?? []), ...preview];
+    const start = zookeeper.kind === 'external' ? [] : [up];
+    const suggestions = uniqueSuggestions([...(servers?.suggestions ?? start), ...preview]);
     const causes = (servers?.causes ?? []).map(({ member, cause }) => `member ${member}: ${cause}`);
     output.explainNegativeJson(
       `Not healthy: ${project.name}`,
       [...causes, ...[...problems, ...differences].map(({ message }) => message)],
-      [...render(suggestions), ...new Set(problems.flatMap(({ fix }) => fix ?? []))],
+      [...new Set([...render(suggestions), ...problems.flatMap(({ fix }) => fix ?? [])])],
     );
     for (const suggestion of suggestions) output.suggestNext(suggestion);
     return document;
@@ -78,6 +84,11 @@ Exits with 0 if everything is healthy and matches the file, and otherwise with 1
       isRunning: (agent) => store.mayBeRunning(agent),
     };
   }
+}
+
+function withProjectStart(status: StatusResult, up: Advice): StatusResult {
+  const suggestions = status.suggestions.map((suggestion) => startWithProject(suggestion, up));
+  return { ...status, suggestions: uniqueSuggestions(suggestions) };
 }
 
 /** Returns why ZooKeeper cannot be read. The project's containers can be compared without it. */

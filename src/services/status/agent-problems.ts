@@ -1,6 +1,11 @@
 /** Finds why the agent of a registry does not register its replicas. Pure. */
 import { Advice, advice, cmd } from '../../runtime/text/suggestion.js';
-import { describeFilter, describeOutdatedAgent, replaceFilterCommand } from '../registry/index.js';
+import {
+  describeFilter,
+  describeOutdatedAgent,
+  findObstacleToRepeat,
+  replaceFilterCommand,
+} from '../registry/index.js';
 import {
   describeMissingAgent,
   formatNames,
@@ -21,11 +26,18 @@ export function findAgentFault(findings: Findings): Fault | undefined {
     return { message: `The agent's ${exclusion}`, fix: suggestOtherFilter(excluded, findings) };
   if (agent.state !== 'absent' || !agent.needed) return undefined;
   const absence = describeAbsence(findings);
-  if (excluded.length === 0) return { message: absence, fix: afterStop(suggestAgent(findings), findings) };
+  if (excluded.length === 0) return { message: absence, fix: afterStop(suggestStart(findings), findings) };
   return {
     message: `${absence}, and the last agent's ${exclusion}`,
     fix: afterStop(suggestOtherFilter(excluded, findings), findings),
   };
+}
+
+function suggestStart(findings: Findings): Advice {
+  const { deployment, identity } = findings;
+  const { stored } = findings.agentView.agent;
+  const obstacle = stored && findObstacleToRepeat(stored, identity.cluster);
+  return deployment?.startsAgent && obstacle === undefined ? deployment.command : suggestAgent(findings);
 }
 
 /** Returns the names of the ready replicas that the user's filter keeps out of the registry. */

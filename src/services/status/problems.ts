@@ -76,6 +76,10 @@ function checkFiles({ name, files }: ServiceFacts, findings: Findings): Fault[] 
 
 function suggestDelivery({ service, container, path, wanted, rejected }: TargetStatus, findings: Findings): Advice {
   if (service === null) return advice`Repeat the "zkd config sync" that has ${cmd`--target ${container}:${path}`}`;
-  const sync = cmd`zkd config sync --service ${service} ${registryFlags(findings, '--registry')}`;
+  const { deployment } = findings;
+  // A deployment may have held the keys back, such as after a failed migration.
+  const sync = deployment?.delivers(service, path)
+    ? deployment.command
+    : cmd`zkd config sync --service ${service} ${registryFlags(findings, '--registry')}`;
   return wanted === null || rejected ? advice`Correct the keys, and then run: ${sync}` : sync;
 }

@@ -57,7 +57,7 @@ export async function readRegistryFacts(
     readExpectedAgent(registry, view, isRunning),
     inspecting,
   ]);
-  const replicas = containers.flatMap((container) => toReplica(container, registrations, agentView) ?? []);
+  const replicas = containers.flatMap((container) => toReplica(container, registrations, agentView, registry) ?? []);
   return { ...registry, view, agentView, registrations, denied, replicas };
 }
 
@@ -84,6 +84,7 @@ function toReplica(
   container: ContainerDetails,
   registrations: readonly Registration[],
   agentView: AgentView,
+  { deployment }: OpenRegistry,
 ): LocalReplica | undefined {
   const { agent, rules, facts } = agentView;
   const own = registrations.filter((registration) => registration.container?.id === container.id);
@@ -94,12 +95,13 @@ function toReplica(
   // The filter of an agent does not make a replica of `containers run` any less the registry's.
   const unfiltered = { rules: { ...rules, filter: [], isAutomatic: false }, containers: facts.list(), hasHadAgent };
   const isCreated = assessReplica(candidate, unfiltered).standing === 'created';
-  if (!isCreated && assessReplica(candidate, { ...unfiltered, rules }).cause !== undefined) return undefined;
+  const isExpected = isCreated || deployment?.includes(container) === true;
+  if (!isExpected && assessReplica(candidate, { ...unfiltered, rules }).cause !== undefined) return undefined;
   const recorded = own.map(({ service }) => service);
   const services = [...new Set([...recorded, ...listServices(container, rules)])];
   if (services.length === 0) return undefined;
   const missing = explainMissing(container, registrations, agentView);
-  const isAssumed = !isCreated && !isRegistered && agent.state !== 'running';
+  const isAssumed = !isExpected && !isRegistered && agent.state !== 'running';
   return { container, services, missing, isCreated, isAssumed };
 }
 

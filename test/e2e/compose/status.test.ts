@@ -64,6 +64,7 @@ describe('compose status', () => {
     await docker('kill', `${project.name}-api-1`, deployed.zookeeper?.cluster.members[0]?.container ?? '');
     const killed = await readStatus(project);
     expect(killed).toMatchObject({ zookeeper: { healthy: false }, services: null });
+    expect(killed.zookeeper?.suggestions.join()).toContain('zkd compose up');
     expect(messagesOf(killed)).toContain(`api: ${project.name}-api-1 has exited with 137`);
   });
 });

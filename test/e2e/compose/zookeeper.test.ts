@@ -134,6 +134,12 @@ describe('a project with its own ZooKeeper', () => {
     const project = await createProject(ensembles, { services: { api: worker('api'), zookeeper: SERVER } });
     const server = `${project.name}-zookeeper-1`;
     expect(await fail(project, 'compose up', { ZKD_CLUSTER: 'other' })).toMatchObject({ exitCode: 2 });
+    await project.compose('up', '--detach');
+    await run(project, `cluster wait --docker ${project.name}/`);
+    const withoutAgent = await project.zkd(['compose', 'status']);
+    expect(withoutAgent.exitCode).toBe(10);
+    expect(withoutAgent.stdout).toContain('No agent is running for api. Run: zkd compose up\n');
+    expect(withoutAgent.stdout).not.toContain('matches its file');
     await run(project, 'compose up');
     expect(await listServices(project)).toEqual(['api']);
     await run(project, 'znode create /kept yes --docker .');

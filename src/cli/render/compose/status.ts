@@ -15,10 +15,15 @@ export interface ProjectStatusDocument extends ServicesStatus<string> {
   readonly differences: readonly ProjectDifference[];
 }
 
+function summarize({ healthy, differences }: ProjectStatusDocument): string {
+  if (differences.length > 0) return 'differs from its file:';
+  return healthy ? 'matches its file' : 'is not healthy';
+}
+
 export function renderProjectStatus(status: ProjectStatusDocument, layout: TableLayout): string[] {
   const { project, zookeeper, differences } = status;
   const members = zookeeper ? [...renderStatus(zookeeper, layout), ''] : [];
-  const comparison = `Project "${project}" ${differences.length > 0 ? 'differs from its file:' : 'matches its file'}`;
+  const comparison = `Project "${project}" ${summarize(status)}`;
   const lines = differences.map(({ message }) => `${layout.style.bad('✗')} ${message}`);
   return [...members, ...renderServicesStatus(status, layout), '', comparison, ...lines];
 }

@@ -1,13 +1,14 @@
 /** Reads the status of a project. This changes nothing, and starts no agent. */
 import type { ActionContext } from '../../../action-context.js';
-import { COMPOSE_LABEL, type Engine } from '../../../engine/index.js';
+import type { Engine } from '../../../engine/index.js';
 import type { ProcessCheck } from '../../registry/index.js';
 import { readServicesStatus, unknownStatus, type ServicesStatus } from '../../status/index.js';
-import { findResourceDrift, observeProject, type Project } from '../project/index.js';
+import { findResourceDrift, observeProject, type Compose, type Project } from '../project/index.js';
 import { findOrphans, type BalancerContext, type KeysRequest } from '../up/index.js';
 import type { ProjectZooKeeper } from '../zookeeper/index.js';
 import { compareService, type ProjectDifference } from './compare-services.js';
 import { compareBalancer, compareEnsemble, compareKeys } from './compare-settings.js';
+import { describeDeployment } from './remedies.js';
 
 export interface ServingZooKeeper {
   readonly context: BalancerContext;
@@ -18,6 +19,7 @@ export interface ServingZooKeeper {
 
 export interface ProjectStatusRequest extends KeysRequest {
   readonly project: Project;
+  readonly compose: Compose;
   readonly zookeeper: ProjectZooKeeper;
   /** Or else why ZooKeeper cannot be read. */
   readonly serving: ServingZooKeeper | string;
@@ -32,7 +34,7 @@ export async function readProjectStatus(request: ProjectStatusRequest, context: 
   const comparing = compareResources(project, context.engine);
   if (typeof serving === 'string') return { ...unknownStatus(serving), differences: await comparing };
   const [services, ...differences] = await Promise.all([
-    readOwnServices(project, serving),
+    readOwnServices(request, serving),
     serving.isHealthy && zookeeper.kind === 'managed'
       ? compareEnsemble(project, serving.context.timeoutMs, context)
       : [],
@@ -43,14 +45,18 @@ export async function readProjectStatus(request: ProjectStatusRequest, context: 
   return { ...services, differences: differences.flat() };
 }
 
-function readOwnServices(project: Project, { context, isRunning }: ServingZooKeeper): Promise<ServicesStatus> {
+function readOwnServices(
+  { project, compose, zookeeper }: ProjectStatusRequest,
+  { context, isRunning }: ServingZooKeeper,
+): Promise<ServicesStatus> {
   const { engine, session, root, signal } = context;
   const names = project.services.flatMap(({ registeredNames }) => registeredNames);
+  const startsAgent = zookeeper.kind !== 'external' || context.cluster !== undefined;
+  const deployment = describeDeployment(project, compose.suggestZkd('up'), startsAgent);
   return readServicesStatus({
     engine,
-    registries: [{ session, root, identity: context }],
-    selects: (name, containers) =>
-      names.includes(name) || containers.some(({ labels }) => labels[COMPOSE_LABEL.project] === project.name),
+    registries: [{ session, root, identity: context, deployment }],
+    selects: (name, containers) => names.includes(name) || containers.some(deployment.includes),
     isRunning,
     signal,
   });
