@@ -170,3 +170,9 @@ it.each<[Advice, string[]]>([
 ])('"%s" starts with its dry run if it can lose data', (suggestion, expected) => {
   expect(renderSuggestion(suggestion, { topic: 'cluster', explicit: {}, implied: {} })).toEqual(expected);
 });
+
+it('adds no target to a compose command whose file selects the ZooKeeper', () => {
+  const target = { topic: 'compose', explicit: { context: 'c' }, implied: { cluster: 'shop' }, isInComposeFile: true };
+  expect(renderSuggestion(cmd`zkd compose status`, target)).toEqual(['zkd compose status --context c']);
+  expect(renderSuggestion(cmd`zkd containers ls`, target)).toEqual(['zkd containers ls --cluster shop --context c']);
+});

@@ -19,6 +19,7 @@ import {
 import type { AgentPresence } from '../../services/registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { composeSelectionOf, projectFlags } from '../flags/compose/project.js';
+import { TARGET_FLAGS } from '../flags/target/names.js';
 import { rejectOnWindows } from '../native-windows.js';
 import type { StartContext, ZooKeeperStart } from '../shared/project-zookeeper.js';
 import { selectProjectTarget } from '../target/project-target.js';
@@ -55,7 +56,11 @@ export abstract class ComposeCommand<Result extends object> extends DeploymentCo
       const compose = openComposeFor(composeSelectionOf(this.input));
       const project = await readProject(compose);
       const zookeeper = await findProjectZooKeeper(project, compose, await this.engine());
-      if (zookeeper.kind !== 'external') await selectProjectTarget(project.name, zookeeper, this.targets);
+      if (zookeeper.kind !== 'external') {
+        // A flag may override a variable that selects another ZooKeeper.
+        if (!TARGET_FLAGS.some(this.targets.selection.isExplicit)) this.output.suggestions.useComposeFile();
+        await selectProjectTarget(project.name, zookeeper, this.targets);
+      }
       return { compose, project, zookeeper };
     });
   }

@@ -51,6 +51,11 @@ export class SuggestionRenderer {
     this.target = withRemote(this.target, side, remote);
   }
 
+  /** Records that the compose file selects the ZooKeeper. */
+  useComposeFile(): void {
+    this.target = { ...this.target, isInComposeFile: true };
+  }
+
   /** Adds the defaults to all later suggestions. This is for commands that may be run much later. */
   pinTarget(): void {
     this.target = { ...this.target, explicit: withImplied(this.target) };

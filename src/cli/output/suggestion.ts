@@ -197,7 +197,9 @@ const repeatsDryRun = ({ nameWords }: ZkdCommandLine, { dryRunOf }: CommandTarge
  * current call only. A command that makes changes also gets the defaults, which may be different by the time it runs.
  */
 function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
-  return withImplied(isChanging(command) ? target : { ...target, defaults: {} });
+  const flags = withImplied(isChanging(command) ? target : { ...target, defaults: {} });
+  if (command.topic !== 'compose' || !target.isInComposeFile) return flags;
+  return Object.fromEntries(Object.entries(flags).filter(([name]) => !TARGET_FLAGS.includes(name)));
 }
 
 /**

@@ -25,6 +25,8 @@ export interface CommandTarget {
   readonly remotes?: readonly Remote[];
   /** The name of the command, such as `cluster down`. It is set only if the command failed during a dry run. */
   readonly dryRunOf?: string;
+  /** Whether a compose file selects the ZooKeeper, so that the `compose` commands need no flag for it. */
+  readonly isInComposeFile?: boolean;
 }
 
 /** Returns the target flags of a command. A line of `znode shell` adds its own to those `ofShell`. */

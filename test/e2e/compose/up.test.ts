@@ -92,6 +92,7 @@ describe('compose up', () => {
     const result = await shop.zkd(['compose', 'up', '--json']);
     expect(result.exitCode).toBe(10);
     expect(failureOf(result).message).toMatch(/exit code 3[^]*no such table/);
+    expect(result.stdout + result.stderr).toContain(`docker logs ${shop.name}-migrate-1`);
     expect(await listIds(shop, 'api')).toEqual(ids);
   });
 

@@ -57,7 +57,10 @@ export async function planDown(request: DownRequest, context: DownContext): Prom
   };
   return {
     steps: describeSteps(planned, ensemble, volumes),
-    warnings: [...(volumes ? [] : describeAnonymousData(before, mounted)), ...(await describeFormerEnsemble(project, context))],
+    warnings: [
+      ...(volumes ? [] : describeAnonymousData(before, mounted)),
+      ...(await describeFormerEnsemble(project, context)),
+    ],
     preview: () => toResult(project, planned, ensemble, { dryRun: true }),
     apply: () => removeProject(request, before, context),
   };

@@ -73,17 +73,19 @@ async function rejectLateData(run: ServiceRun, old: ContainerDetails): Promise<v
   );
 }
 
-function stoppedUpdateError(
+export function stoppedUpdateError(
   { service, compose }: ServiceRun,
   error: ZkdError,
   left: readonly ContainerDetails[],
 ): ZkdError {
   const names = left.map(({ name }) => name).join(', ');
+  // The tag of a built image still has the failed build.
+  const up = compose.suggestZkd('up', service.isBuilt ? ['--build'] : []);
   return error.with({
     message: `${error.message}\nThe update of service "${service.name}" has stopped. Not replaced: ${names}`,
     suggestions: [
       ...error.suggestions,
-      advice`Correct the file or the image, or go back to the old file, and then run: ${compose.suggestZkd('up')}`,
+      advice`Correct the file or the image, or go back to the old file, and then run: ${up}`,
     ],
   });
 }

@@ -3,6 +3,7 @@ import { isUp, type ContainerDetails } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import { withCleanUp } from '../../../runtime/async/clean-up.js';
 import { ProcessTree } from '../../../runtime/process/process-tree.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import {
   awaitNotRunning,
   checkLeaderContainer,
@@ -50,5 +51,8 @@ export async function runJob(path: string, { id, start }: JobContainer, context:
     throw lockLostError('lock', grant.acquired, outcome.loss, outcome.hasStarted ? outcome : undefined);
   // The container still has the exit code of its previous run.
   if (outcome.startError !== null) throw new ZkdError('engine-unavailable', outcome.startError);
-  await awaitCondition(container, 'completed', context);
+  await awaitCondition(container, 'completed', context).catch((error: unknown) => {
+    if (!(error instanceof ZkdError) || error.code !== 'negative') throw error;
+    throw error.with({ suggestions: [advice`To read its whole log: ${cmd`docker logs ${name}`}`] });
+  });
 }
