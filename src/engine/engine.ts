@@ -59,7 +59,7 @@ export interface ImageSummary {
   readonly exposedPorts?: readonly Omit<ExposedPort, 'bindings'>[];
   /** The paths of the image's VOLUME instructions. Only `findImage` returns them. */
   readonly volumes?: readonly string[];
-  /** Whether the image defines a health check. Only `findImage` returns it. */
+  /** Whether the image defines a health check, if the engine says that. Only `findImage` returns it. */
   readonly hasHealthCheck?: boolean;
   /** When the image was last pulled or tagged, if the engine knows that. Only `findImage` returns it. */
   readonly taggedAt?: string;

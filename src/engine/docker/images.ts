@@ -42,7 +42,11 @@ export const imageCalls = (link: DockerLink, findCredentials: FindCredentials): 
   findImage: (reference) =>
     link.find(
       `inspect image "${reference}"`,
-      async (docker) => toImageSummary((await docker.getImage(reference).inspect()) as DockerImage),
+      async (docker) => {
+        const image = toImageSummary((await docker.getImage(reference).inspect()) as DockerImage);
+        // Podman leaves the health check out of its answer, although the image's containers get it.
+        return docker.isPodman && !image.hasHealthCheck ? { ...image, hasHealthCheck: undefined } : image;
+      },
       /no such image|invalid reference format/i,
     ),
 
