@@ -24,6 +24,7 @@ import {
   findDisconnectedServers,
   findOldServers,
   findOwnEnsemble,
+  hasReturnedServer,
   listUnusedVolumes,
   markForImport,
   planOwnService,
@@ -107,18 +108,21 @@ export async function startEnsemble(context: StartContext): Promise<ZooKeeperSta
     findDefaultNetwork(project, engine),
     rejectNewMisreadValues(request, async () => engine),
   ]);
-  const isConfirmed = !existing && (await retireOldServers(context));
+  const mayServe = existing?.hasRunningMembers === true;
+  const isOutdated = existing !== undefined && !mayServe && (await hasReturnedServer(project, engine));
+  const isConfirmed = (!existing || isOutdated) && (await retireOldServers(context));
   const networkSteps = network ? [] : [`create network ${project.defaultNetwork}`];
   // The members cannot be planned without their network, or while an old server has their host name.
-  if (dryRun && (!network || !existing)) {
+  if (dryRun && (!network || !existing || isOutdated)) {
     const steps = [...networkSteps, `${existing ? 'start' : 'create'} ensemble ${request.name}`];
     return { steps, changed: true, isServing: false };
   }
   for (const name of networkSteps) await step(context, name, () => createDefaultNetwork(compose, context.openFile));
   const { plan, changed } = await withDowngradeBackup(bringUp, request, context, '.');
-  const mayServe = existing?.hasRunningMembers === true;
   const session = dryRun ? mayServe && (await tryToConnect(context)) : await context.connect();
-  if (session && !isConfirmed && (await awaitsImport(session))) await confirmEmptyEnsemble(request, session, context);
+  if (session && isConfirmed) await clearImportMark(session);
+  else if (session && (isOutdated || (await awaitsImport(session))))
+    await confirmEmptyEnsemble(request, session, context);
   return { steps: [...networkSteps, ...plan], changed: changed || !network, isServing: Boolean(session) };
 }
 

@@ -227,6 +227,32 @@ describe('a project with its own ZooKeeper', () => {
     expect(stderr).toContain('"zookeeper" is in an inactive profile');
   });
 
+  itInSoak('leaves no mark of a refused move in its service, or in the ensemble after a confirmed one', async () => {
+    const zookeeper = { ...SERVER, volumes: ['data:/data', 'logs:/datalog'] };
+    const withService = { services: { api: worker('api'), zookeeper }, volumes: { data: {}, logs: {} } };
+    const withEnsemble = { 'x-zkd': { cluster: CLUSTER }, services: { api: worker('api') } };
+    const project = await createProject(ensembles, withService);
+    await run(project, 'compose up');
+    await run(project, 'compose down');
+    await project.write(withEnsemble);
+    expect(await fail(project, 'compose up')).toMatchObject({ exitCode: 12 });
+    await run(project, 'znode create /new yes --docker .');
+    const { message, suggestions } = await fail(project, 'compose up');
+    expect(message).not.toContain('empty');
+    expect(suggestions[0]).toContain('replaces');
+
+    await project.write(withService);
+    await followAll(project, await fail(project, 'compose up'));
+    expect((await run(project, 'znode ls / --docker .')).stdout).not.toContain('zkd-awaits-import');
+
+    await project.write(withEnsemble);
+    expect(await fail(project, 'compose up')).toMatchObject({ exitCode: 12 });
+    await run(project, 'compose up --yes');
+    await run(project, 'compose up');
+    await run(project, 'compose down');
+    await run(project, 'compose up');
+  });
+
   itInSoak('takes over from an ensemble only after that is gone, with steps that move the data', async () => {
     const project = await createProject(ensembles, { 'x-zkd': { cluster: CLUSTER }, services: { api: LISTENER } });
     await run(project, 'compose up');

@@ -7,6 +7,7 @@ export {
   emptyEnsembleQuestion,
   findDisconnectedServers,
   findOldServers,
+  hasReturnedServer,
   listUnusedVolumes,
   releaseAlias,
 } from './old-data.js';

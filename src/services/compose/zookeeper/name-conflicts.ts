@@ -54,7 +54,10 @@ function takenNameError(service: string, holder: ContainerSummary, project: Proj
       : `Compose project "${owner}" has already registered the service "${service}"`;
   const alternative = project.cluster ? '' : ', or give the project its own ensemble with x-zkd.cluster';
   return new ZkdError('conflict', message, {
-    suggestions: [`Change the label zkd.service${alternative}`],
+    suggestions: [
+      `Change the label zkd.service${alternative}`,
+      ...(owner === undefined ? ['If the project replaces that container, remove the container first'] : []),
+    ],
     details: { service, container: holder.name },
   });
 }

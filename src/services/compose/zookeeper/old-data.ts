@@ -14,7 +14,7 @@ import { ZkdError } from '../../../errors.js';
 import type { Question } from '../../../runtime/consent.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { hasServerImage, startsServer } from '../../../servers/access/index.js';
-import type { Compose, ObservedProject, Project } from '../project/index.js';
+import { observeProject, type Compose, type ObservedProject, type Project } from '../project/index.js';
 import { ALIAS } from './ensemble.js';
 import { findDefaultNetwork } from './network.js';
 
@@ -37,6 +37,14 @@ const hasAlias = (container: ContainerDetails, { defaultNetwork }: Project): boo
   dnsNamesOf(container, defaultNetwork).includes(ALIAS);
 
 const listAllServices = ({ services, inactiveServices }: Project) => [...services, ...inactiveServices];
+
+/** Returns whether a server has the ensemble's host name again, because the file went back to it for a while. */
+export async function hasReturnedServer(project: Project, engine: Engine): Promise<boolean> {
+  const network = await findDefaultNetwork(project, engine);
+  if (!network) return false;
+  const servers = findOldServers(project, await observeProject(project, engine));
+  return servers.some((server) => hasAlias(server, project) && server.networks.some(({ id }) => id === network.id));
+}
 
 /** Returns the project's volumes that no service of the file mounts. */
 export async function listUnusedVolumes(project: Project, engine: Engine): Promise<string[]> {
@@ -82,7 +90,7 @@ export function emptyEnsembleQuestion(project: Project, old: OldData, compose: C
   const cluster = projectEnsembleName(project.name);
   const containers = old.servers.map(({ name }) => name);
   const places = [...containers, ...old.volumes].join(', ');
-  const finding = `The applications would start on the empty ensemble "${cluster}", but the project's earlier ZooKeeper has data in ${places}`;
+  const finding = `The applications would start on the ensemble "${cluster}" without the data that the project's earlier ZooKeeper has in ${places}`;
   const error = new ZkdError('refused', finding, {
     suggestions: [
       ...suggestImport(cluster, old, compose),
@@ -100,11 +108,11 @@ function suggestImport(cluster: string, { servers, volumes, running }: OldData, 
   ];
   const restore = cmd`zkd cluster restore ${cluster} ${origins} --replace`;
   const last = advice`Then start the applications: ${compose.suggestZkd('up')}`;
-  if (running.length === 0) return [advice`To import the data: ${restore}`, last];
+  if (running.length === 0) return [advice`To import the data, which replaces the ensemble's: ${restore}`, last];
   return [
     advice`To import the data, first stop the project: ${cmd`docker stop ${running.map(({ name }) => name)}`}`,
     advice`Create the ensemble, which starts no application yet: ${compose.suggestZkd('up')}`,
-    advice`Import the data: ${restore}`,
+    advice`Import the data, which replaces the ensemble's: ${restore}`,
     last,
   ];
 }

@@ -1,6 +1,6 @@
 /** Keeps a project from getting two ZooKeepers when its file changes between an ensemble and a service. */
 import { projectEnsembleName } from '../../../cluster/index.js';
-import { isUp, type Engine } from '../../../engine/index.js';
+import { COMPOSE_LABEL, isUp, type Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { observeProject, type Compose, type Project } from '../project/index.js';
@@ -44,14 +44,29 @@ async function rejectFormerEnsemble(
   const cluster = projectEnsembleName(project.name);
   const members = await engine.listContainers({ 'zkd.cluster': cluster, 'zkd.project': project.name });
   if (members.length === 0) return;
-  const { containers } = await observeProject(project, engine);
-  const hasOwnData = services.flatMap((name) => containers.get(name) ?? []).some(({ state }) => state !== 'created');
-  const removal = advice`Remove the ensemble, whose data stays in its volumes: ${cmd`zkd cluster down ${cluster}`}`;
-  const steps = hasOwnData ? [removal] : suggestMove(request, services, removal, members.every(isUp));
+  const down = cmd`zkd cluster down ${cluster}`;
+  const removal = advice`Remove the ensemble, whose data stays in its volumes: ${down}`;
+  const steps = (await hasOwnData(project, services, engine))
+    ? [advice`To go back to the service's earlier data, remove the ensemble, whose data stays in its volumes: ${down}`]
+    : suggestMove(request, services, removal, members.every(isUp));
   const message = `The file has its own ZooKeeper service (${services.join(', ')}), but the project still has the ensemble "${cluster}"`;
   throw new ZkdError('refused', message, {
     suggestions: [...steps, advice`Then start the applications: ${compose.suggestZkd('up')}`],
     details: { cluster },
+  });
+}
+
+/** Returns whether the servers have run. After a `down`, only the volumes that no other service mounts show that. */
+async function hasOwnData(project: Project, servers: readonly string[], engine: Engine): Promise<boolean> {
+  const [{ containers }, volumes] = await Promise.all([
+    observeProject(project, engine),
+    engine.listVolumes({ labels: { [COMPOSE_LABEL.project]: project.name } }),
+  ]);
+  if (servers.flatMap((name) => containers.get(name) ?? []).some(({ state }) => state !== 'created')) return true;
+  const services = [...project.services, ...project.inactiveServices];
+  return volumes.some((volume) => {
+    const users = services.filter(({ mounts }) => mounts.some(({ source }) => source === volume.name));
+    return users.length > 0 && users.every(({ name }) => servers.includes(name));
   });
 }
 
