@@ -30,7 +30,8 @@ it('the example project serves, is updated without a failed request, and recover
   await succeed('sync');
   await hosts.cutPower('host1');
   await hosts.start('host1');
-  await succeed('cd shop && VERSION=2 zkd compose up && VERSION=2 zkd compose status');
+  expect(await succeed('cd shop && VERSION=2 zkd compose up')).not.toContain('reconfigured');
+  await succeed('cd shop && VERSION=2 zkd compose status');
   expect(await succeed(REQUEST)).toContain('Hello from version 2');
 
   await succeed('cd shop && sed -i s/Hello/Welcome/ config.yaml && VERSION=2 zkd compose up');

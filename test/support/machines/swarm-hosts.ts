@@ -83,8 +83,13 @@ export function swarmHosts(names: readonly string[]): SwarmHosts & Record<'boot'
         await mkdir(join(folder, 'bin'));
         const program = `#!/bin/sh\nexec ${ZKD} "$@"\n`;
         await writeFile(join(folder, 'bin/zkd'), program, { mode: 0o755 });
-        // Hides the machine's engine, and the key from which an engine derives its id.
-        const hidden = ['/run', '/etc/docker'].map((path) => `mkdir -p ${path} && mount -t tmpfs tmpfs ${path}`);
+        await mkdir(join(folder, 'etc-docker'));
+        // Hides the machine's engine, and the key from which an engine derives its id. The host's key survives a boot.
+        const hidden = [
+          'mkdir -p /run /etc/docker',
+          'mount -t tmpfs tmpfs /run',
+          `mount --bind ${folder}/etc-docker /etc/docker`,
+        ];
         // The configuration selects the image store, which has to be that of the prepared disk.
         const keepConfig = 'config=$(cat /etc/docker/daemon.json 2>/dev/null || echo {})';
         const restoreConfig = 'echo "$config" >/etc/docker/daemon.json';
