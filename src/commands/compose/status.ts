@@ -20,7 +20,7 @@ Exits with 0 if everything is healthy and matches the file, and otherwise with 1
     { description: 'Check the project in this folder', command: '<%= config.bin %> compose status' },
     {
       description: 'Print what differs from another file as JSON',
-      command: "<%= config.bin %> compose status -f deploy/compose.yaml --json | jq '.differences'",
+      command: "<%= config.bin %> compose status --file deploy/compose.yaml --json | jq '.differences'",
     },
   ];
   static override flags = ComposeCommand.flags;
