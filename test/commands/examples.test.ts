@@ -36,6 +36,8 @@ const examples = [...(await loadCommands())]
   .flatMap(([id, { examples: list = [] }]) =>
     list.map((example) => [id, (example as { command: string }).command] as const),
   )
+  // Compose needs a real engine, so test/e2e/compose runs these commands.
+  .filter(([id]) => !id.startsWith('compose:'))
   // test/e2e/kubernetes runs these commands on a real cluster.
   .filter(([, text]) => !text.includes('--kube'));
 

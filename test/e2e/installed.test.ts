@@ -2,7 +2,7 @@
 // @module-tag node-releases
 import { chown, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -52,13 +52,14 @@ describe('the archive', () => {
     const built = (await readdir(join(root, 'dist'), { recursive: true })).filter((file) =>
       /\.(m?js|css|html|svg)$|^node_modules\/@koromix\/.+\.(node|json|md)$/.test(file),
     );
-    const docs = (await readdir(join(root, 'docs'), { recursive: true })).filter((file) => /\.\w+$/.test(file));
+    const entries = await readdir(join(root, 'docs'), { recursive: true, withFileTypes: true });
+    const docs = entries.filter((entry) => entry.isFile());
     const expected = [
       ...['CHANGELOG.md', 'LICENSE', 'README.md', 'oclif.manifest.json', 'package.json'],
       ...['bin/run.js', 'bin/package.json', 'bin/lib/compiled.cjs'],
       ...['bin/completion/zkd.bash', 'bin/completion/zkd.zsh'],
       ...['package.json', 'THIRD-PARTY-NOTICES.txt', ...built].map((file) => `dist/${file}`),
-      ...docs.map((file) => `docs/${file}`),
+      ...docs.map(({ parentPath, name }) => relative(root, join(parentPath, name))),
     ];
     expect(packed.files).toEqual(expected.sort());
   });

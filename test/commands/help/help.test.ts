@@ -69,7 +69,7 @@ it.each([
 });
 
 it.each([
-  ['kube', ['containers:rm', 'containers:run', 'lb:up']],
+  ['kube', ['compose:up', 'containers:rm', 'containers:run', 'lb:up']],
   ['runbook', []],
 ])('of each command that works with --%s has an example of it', async (flag, rejecting) => {
   const withoutExample = [];
