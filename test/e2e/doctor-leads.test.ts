@@ -147,7 +147,8 @@ it('replaced logs with the cluster id that a broker needs are found by that id',
   await user.up();
 
   const { checks } = await user.askDoctor([10]);
-  await user.follow(`${checks.find(({ id }) => id === 'earlier-data')?.cures.at(-1)} --yes`);
+  const steps = checks.find(({ id }) => id === 'earlier-data')?.cures ?? [];
+  await user.follow(`${steps.find((step) => step.includes('zkd znode restore'))} --yes`);
   expect(await user.zkd('znode get /cluster/id')).toContain(name);
   const after = (await user.askDoctor([10])).checks;
   expect(after.find(({ id }) => id === 'applications')?.message).toContain('has the right one now');
