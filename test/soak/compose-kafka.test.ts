@@ -17,7 +17,7 @@ const ensembles = useEnsembles();
 const POLL = { timeout: 240_000, interval: 2000 };
 
 /** Starts ZooKeeper and a broker, and sends messages. Only with `namesData` does a server have a named volume. */
-async function startShop(size: number, chroot: string, restart = 'no', namesData = false) {
+async function startShop(size: number, chroot: string, { restart = 'no', namesData = false, sessionMs = 40_000 } = {}) {
   const kafka = await createKafka(1);
   const { address, folder } = kafka.broker(1);
   await kafka.configure([
@@ -25,9 +25,11 @@ async function startShop(size: number, chroot: string, restart = 'no', namesData
     'listeners=PLAINTEXT://:9092,HOST://:9093',
     `advertised.listeners=PLAINTEXT://kafka:9092,HOST://${address}`,
     'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT',
-    'zookeeper.session.timeout.ms=40000',
+    `zookeeper.session.timeout.ms=${sessionMs}`,
   ]);
   const servers = await defineServers(ensembles, 'official', size);
+  for (const { environment = {} } of Object.values(servers))
+    environment['ZOO_CFG_EXTRA'] = `maxSessionTimeout=${sessionMs}`;
   const dataVolumes = namesData ? Object.keys(servers) : [];
   for (const name of dataVolumes) servers[name] = { ...servers[name], volumes: [`${name}:/data`] };
   const addresses = Object.keys(servers).map((service, index) => `${service}:${index + 1}2181`);
@@ -119,7 +121,8 @@ describe('a broker in a compose project gets all its messages back', { timeout: 
   });
 
   it('if the znode of its previous process still exists', async () => {
-    const { user, container, expectAllMessages } = await startShop(1, '/kafka');
+    // The session must last until the broker has started again and failed, also on a busy machine.
+    const { user, container, expectAllMessages } = await startShop(1, '/kafka', { sessionMs: 120_000 });
     await user.compose('restart --timeout 0 kafka');
     await docker('wait', container);
     const { conclusion } = await user.askDoctor();
@@ -134,7 +137,7 @@ describe('a broker in a compose project gets all its messages back', { timeout: 
   ])(
     'after "compose down" with $size servers and $otherProjects other projects',
     async ({ size, chroot, restart, otherProjects }) => {
-      const { kafka, user, finishRestore, waitForLine } = await startShop(size, chroot, restart);
+      const { kafka, user, finishRestore, waitForLine } = await startShop(size, chroot, { restart });
       // The last member writes a snapshot, and then misses a topic if there are others.
       await user.compose(`restart --no-deps zk${size}`);
       await user.zkd('cluster wait');
@@ -161,7 +164,7 @@ describe('a broker in a compose project gets all its messages back', { timeout: 
   );
 
   it('after "compose down" if only /data has a named volume', async () => {
-    const { user, finishRestore, waitForLine } = await startShop(1, '', 'no', true);
+    const { user, finishRestore, waitForLine } = await startShop(1, '', { namesData: true });
     await user.compose('down --timeout 120');
     await user.up();
     await waitForLine('Exiting Kafka');

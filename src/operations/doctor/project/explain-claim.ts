@@ -46,8 +46,9 @@ function explainTakenZnode(
   }
   if (state === 'connected')
     return { cause: `${subject} belongs to ${owner}, which is connected`, fixes: suggestSeparatingBrokers(client) };
-  // The command gets the chroot of zkd's own connection.
-  const wait = isWithin(chroot, path) ? advice`${cmd`zkd znode wait /${posix.relative(chroot, path)} --gone`} && ` : '';
+  // The command gets the chroot of zkd's own connection. A session can last longer than the default timeout.
+  const waitUntilGone = cmd`zkd znode wait /${posix.relative(chroot, path)} --gone --timeout 10m`;
+  const wait = isWithin(chroot, path) ? advice`${waitUntilGone} && ` : '';
   const startLater = advice`start it once that znode is gone: ${wait}${start}`;
   if (state === 'disconnected') {
     const fix = advice`${IF_ID_WAS_SHARED}. Otherwise, ${startLater}`;
