@@ -5,6 +5,7 @@ import { linkTo, useAddress } from './address.js';
 import { currentDataOf, stayConnected, useFeed, useConnection } from './live.js';
 import { Alert, Badge, Empty } from './components.js';
 import { ErrorBoundary } from './error-boundary.js';
+import { ignoreRepeatedInput } from './repeated-input.js';
 import { isStorageBlocked, readStored, writeStored } from './storage.js';
 import { Locks } from './views/locks.js';
 import { Overview } from './views/overview.js';
@@ -107,6 +108,7 @@ function Page() {
   );
 }
 
+ignoreRepeatedInput();
 void stayConnected();
 document.querySelector('#start-failure')?.remove();
 render(

@@ -20,7 +20,7 @@ function findDraftObstacle({ editor, hasChanges }: Draft, { read, current }: Edi
   if (!editor) return 'The editor has not been loaded';
   if (!read) return undefined;
   if (current?.content === null && !isSameVersion(read, current))
-    return 'The new data is hidden, so it cannot be compared with yours. Start zkd again with --show-secrets.';
+    return 'The new data is hidden, so it cannot be compared with yours. Start "zkd ui" with --show-secrets.';
   return hasChanges || !current ? undefined : 'You have not changed the text';
 }
 
@@ -103,13 +103,7 @@ export function Editor(props: EditorProps) {
       {review && <ReviewStep review={review} read={read} encoding={encoding} />}
       {isLastStep && <ConfirmName value={confirmation} onInput={setConfirmation} />}
       <div class="editor-tools">
-        <Button
-          type="submit"
-          class={isRisky ? 'danger' : 'primary'}
-          disabledReason={obstacle}
-          // The second click of a double click would skip the review.
-          onClick={(event) => event.detail > 1 && event.preventDefault()}
-        >
+        <Button type="submit" class={isRisky ? 'danger' : 'primary'} disabledReason={obstacle}>
           {labelSubmit(review, props)}
         </Button>
         {review && <Button onClick={closeReview}>Keep editing</Button>}
