@@ -43,6 +43,8 @@ export interface UndeletePlan extends RevertPlan {
   readonly later: Readonly<LaterChanges>;
   /** The existing znodes whose deleted children cannot be created. */
   readonly closedParents: readonly ClosedParent[];
+  /** How many of the planned znodes stay deleted for that reason. */
+  readonly blockedCount: number;
 }
 
 const MAX_RECREATED = 1000;
@@ -60,22 +62,25 @@ export async function planUndelete(
     selectWrites(readCurrentNodes(session, root, past, options.signal), later, knownParents, onRestored);
   const comparison = { compare, past, mode: 'create' } as const;
   const plan = await planWrites(session, root, comparison, { ...options, prune: false });
-  const closedParents = await findClosedParents(session, await listExistingParents(plan), knownParents);
-  return { ...sparingOthers(plan), later, closedParents };
+  const counts = await countByExistingParent(plan);
+  const closedParents = await findClosedParents(session, counts.keys(), knownParents);
+  const blockedCount = closedParents.reduce((sum, { path }) => sum + (counts.get(path) ?? 0), 0);
+  return { ...sparingOthers(plan), later, closedParents, blockedCount };
 }
 
-/** Lists the existing znodes below which the plan creates children. */
-async function listExistingParents({ changes, parents }: RevertPlan): Promise<Set<string>> {
+/** Counts the znodes that the plan creates, by the nearest existing ancestor. */
+async function countByExistingParent({ changes, changeCount, parents }: RevertPlan): Promise<Map<string, number>> {
   const [topParent] = parents;
-  if (topParent) return new Set([parentPath(topParent.path) ?? '/']);
-  const existing = new Set<string>();
+  if (topParent) return new Map([[parentPath(topParent.path) ?? '/', parents.length + changeCount]]);
+  const counts = new Map<string, number>();
   let missingRoot: string | undefined;
   for await (const { path, kind } of changes) {
-    if (kind !== 'missing' || (missingRoot !== undefined && isWithin(missingRoot, path))) continue;
-    missingRoot = path;
-    existing.add(parentPath(path) ?? '/');
+    if (kind !== 'missing') continue;
+    if (missingRoot === undefined || !isWithin(missingRoot, path)) missingRoot = path;
+    const parent = parentPath(missingRoot) ?? '/';
+    counts.set(parent, (counts.get(parent) ?? 0) + 1);
   }
-  return existing;
+  return counts;
 }
 
 interface NodePair {
