@@ -68,7 +68,7 @@ export const isHidden = async (session: ZooKeeperSession, path: string, options:
 export const isDataHidden = ({ data, stat }: NodeData): boolean => data.length < stat.dataLength;
 
 export function hiddenDataError(path: string): ZkdError {
-  const cause = 'this znode or one of its parents is not readable by everyone';
+  const cause = 'this znode or one of its parents has a restricted ACL';
   return new ZkdError('refused', `The data of "${path}" is hidden, because ${cause}`, {
     suggestions: ['Use the command, or start "zkd ui" with --show-secrets'],
   });

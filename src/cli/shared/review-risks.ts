@@ -31,7 +31,7 @@ function listExposureRemedies({ cause, isTreeWrite }: Extract<Risk, { kind: 'exp
   const safeWay =
     cause === 'open-in-source'
       ? 'If everyone may read that data, first open the existing znode with "znode acl set"'
-      : 'Choose a destination below a protected znode, or protect the existing one with "znode acl set"';
+      : 'To keep it hidden, choose a destination below a restricted znode, or restrict the existing one with "znode acl set"';
   return [safeWay, 'With --ignore-acl, all new znodes are open to everyone, even the protected ones'];
 }
 

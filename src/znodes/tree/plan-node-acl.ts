@@ -9,7 +9,7 @@ import {
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
 import { findLockOut, type CheckedPlan, type Risk } from './risk.js';
-import { hasClosedAncestor, isSecretUnder } from './secrecy.js';
+import { isSecretUnder } from './secrecy.js';
 
 export interface NodeAclPlan extends CheckedPlan {
   readonly current: readonly AclEntry[];
@@ -29,13 +29,13 @@ interface AclChange {
 export const keyOfAcl = (acl: readonly AclEntry[] | null): string => acl?.map(formatAclEntry).sort().join('\0') ?? '';
 
 /** Finds the risks of a new ACL, for one znode or for a tree. */
-export async function findAclRisks(session: ZooKeeperSession, change: AclChange): Promise<Risk[]> {
-  const { root, rootAcl, acl, replaced } = change;
+export function findAclRisks({ root, rootAcl, acl, replaced }: AclChange): Risk[] {
   const risks: Risk[] = [];
   if (rootAcl && !isUnmaskedAcl(rootAcl)) risks.push({ kind: 'no-admin', path: root });
   if (replaced.length > 0) risks.push(...findLockOut(acl));
   const opens = isWorldReadable(acl) && isSecretUnder(replaced.map((old) => old ?? undefined));
-  if (opens && !(await hasClosedAncestor(session, root))) risks.push({ kind: 'opens-secrets' });
+  // ACLs are not inherited, so a restricted parent does not keep clients from reading the data.
+  if (opens) risks.push({ kind: 'opens-secrets' });
   return risks;
 }
 
@@ -47,5 +47,5 @@ export async function planNodeAcl(
   checkAcl({ verb: 'set the ACL of', path }, acl, session);
   const { acl: current, stat } = await session.getAcl(path);
   const replaced = keyOfAcl(current) === keyOfAcl(acl) ? [] : [current];
-  return { current, stat, findRisks: () => findAclRisks(session, { root: path, rootAcl: current, acl, replaced }) };
+  return { current, stat, findRisks: async () => findAclRisks({ root: path, rootAcl: current, acl, replaced }) };
 }

@@ -96,7 +96,7 @@ export async function planTreeAcl(
   const replaced = [...groups.values()].sort((a, b) => b.nodes - a.nodes);
   const findRisks = async (): Promise<Risk[]> => [
     ...findOmissions(nodes, acl, root === '/' && session.chroot === null && !session.isKeeper),
-    ...(await findAclRisks(session, { root, rootAcl, acl, replaced: replaced.map((group) => group.acl) })),
+    ...findAclRisks({ root, rootAcl, acl, replaced: replaced.map((group) => group.acl) }),
   ];
   return { acl, nodes, changes, replaced, findRisks };
 }

@@ -291,7 +291,7 @@ describe('an import', () => {
     await world.session.setAcl('/app', CLOSED);
     world.server.put('/copy', { data: 'open' });
     await expect(preview('import', '/copy', await exportOf('/app'))).rejects.toThrow(
-      /everyone: .* closed in the source/,
+      /everyone: .* parent is open in the target/,
     );
   });
 

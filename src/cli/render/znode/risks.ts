@@ -8,13 +8,15 @@ import { formatMaskedAcl } from './acl.js';
 import { listPaths } from './znode.js';
 
 const EXPOSURE_CAUSES: Readonly<Record<ExposureCause, string>> = {
-  'leaves-parent': 'only the ACL of a parent protects it, and the target has no such parent',
+  'leaves-parent':
+    'its own ACL is already open, and zkd would stop hiding it, because the target has no restricted parent',
   'earlier-acl': 'the earlier ACL is open',
   'was-closed': 'the znode or a parent was closed at that time, and it is open now',
   'may-have-been-closed': 'zkd cannot know whether the znode was closed at that time, and it is open now',
-  'closed-in-source': 'its parent is closed in the source, but exists in the target with an open ACL',
+  'closed-in-source':
+    'its own ACL is already open, and zkd would stop hiding it, because its parent is open in the target',
   'open-in-source': 'it would get the open ACL that it has in the source',
-  'opened-since-preview': 'the ACL that protected the znode at the preview has been opened',
+  'opened-since-preview': 'the ACL of the znode or a parent has been opened since the preview',
 };
 
 function describeLockOut(admins: readonly AclEntry[]): string {
@@ -40,11 +42,11 @@ export function describeRisk(risk: Risk, flags: readonly string[] = [], use = 'u
     case 'application-loss':
       return risk.text;
     case 'exposure':
-      return `This would make the secret data of "${risk.path}" readable by everyone: ${EXPOSURE_CAUSES[risk.cause]}`;
+      return `The secret data of "${risk.path}" would be readable by everyone: ${EXPOSURE_CAUSES[risk.cause]}`;
     case 'opens-secrets':
       return 'Data that is secret now will be readable by everyone';
     case 'ignored-acl':
-      return `With --ignore-acl, everyone can read "${risk.path}", although its data is protected in the source`;
+      return `With --ignore-acl, everyone can read "${risk.path}", although its data is hidden in the source`;
     case 'opened-meanwhile':
       return `"${risk.path}" no longer has the ACL that has protected its data, so your text may become readable by everyone`;
     case 'lock-out':

@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { formatJsonText } from '../../../runtime/text/format-json-text.js';
 import { Badge, Empty } from '../components.js';
-import { isTextIn, textOf, type Content, type ZnodeData } from './content.js';
+import { isOpen, isTextIn, textOf, type Content, type ZnodeData } from './content.js';
 import { ENCODINGS, type Encoding } from './encodings.js';
 import { Select } from './select.js';
 
@@ -35,12 +35,16 @@ function describeContent(content: Content, encoding: Encoding) {
   return { texts, isText, defaultFormat };
 }
 
-const HiddenData = () => (
-  <Empty>
-    The data is hidden, because this znode or one of its parents is not readable by everyone. To see it, start zkd with{' '}
-    <code>--show-secrets</code>.
-  </Empty>
-);
+function HiddenData({ node }: { readonly node: ZnodeData }) {
+  const cause = isOpen(node)
+    ? 'a parent has a restricted ACL. That ACL does not protect this znode. Any client that knows the path can read it'
+    : 'this znode has a restricted ACL';
+  return (
+    <Empty>
+      The data is hidden, because {cause}. To see it here, start <code>zkd ui</code> with <code>--show-secrets</code>.
+    </Empty>
+  );
+}
 
 function DataText({ text = '' }: { readonly text: string | undefined }) {
   const [showsAll, setShowsAll] = useState(false);
@@ -65,7 +69,8 @@ interface DataPanelProps {
   readonly children: ComponentChildren;
 }
 
-export function DataPanel({ node: { content, stat }, encoding, onEncoding, children }: DataPanelProps) {
+export function DataPanel({ node, encoding, onEncoding, children }: DataPanelProps) {
+  const { content, stat } = node;
   const [selected, setSelected] = useState<Format>();
   const hasData = stat.dataLength > 0;
   const shown = useMemo(() => hasData && content && describeContent(content, encoding), [content, encoding]);
@@ -75,7 +80,7 @@ export function DataPanel({ node: { content, stat }, encoding, onEncoding, child
         <div class="tools data-tools">
           <span class="actions">{children}</span>
         </div>
-        {hasData ? <HiddenData /> : <Empty>This znode has no data.</Empty>}
+        {hasData ? <HiddenData node={node} /> : <Empty>This znode has no data.</Empty>}
       </>
     );
   const formats = FORMATS.filter((candidate) => shown.texts[candidate] !== undefined);

@@ -1,7 +1,7 @@
 /** The step before a write. It shows what will change, and what speaks against it. */
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { Diff } from '../diff.js';
-import { textOf, type ZnodeData } from './content.js';
+import { isOpen, textOf, type ZnodeData } from './content.js';
 import type { Encoding } from './encodings.js';
 import type { Language } from '../../../runtime/text/languages.js';
 
@@ -33,9 +33,6 @@ export function labelWrite({ replaced, syntaxError, language }: Review, read: Zn
   const verb = replaced ? 'Save' : 'Create';
   return syntaxError === undefined ? verb : `${verb} invalid ${language}`;
 }
-
-/** Whether everyone may read a znode with these ACL entries. */
-const isOpen = ({ acl }: ZnodeData): boolean => acl.some((entry) => /^world:anyone:.*r/.test(entry));
 
 interface ReviewProps {
   readonly review: Review;

@@ -17,9 +17,9 @@ function describeValue(value: ShownValue): string {
     case 'too-large':
       return `too large to show here (${value.bytes.toLocaleString('en')} bytes)`;
     case 'secret':
-      return 'hidden, because it is or was not readable by everyone (see --show-secrets)';
+      return 'hidden, because the znode or a parent has or had a restricted ACL (see "zkd ui --show-secrets")';
     case 'unverified':
-      return 'hidden, because the ACLs of that time are unknown (see --show-secrets)';
+      return 'hidden, because the ACLs of that time are unknown (see "zkd ui --show-secrets")';
     case 'unknown':
       return 'unknown, because the files do not reach back that far';
   }

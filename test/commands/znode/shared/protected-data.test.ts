@@ -159,7 +159,7 @@ describe('hidden data', () => {
     'cp /app/vault/key /public/a --ignore-acl --mode overwrite',
   ])('is reported once by "%s", and not by a repetition that writes nothing', async (line) => {
     const runAgain = await prepare(line);
-    expect(listWarnings((await runAgain()).stderr)).toEqual([expect.stringContaining('protected in the source')]);
+    expect(listWarnings((await runAgain()).stderr)).toEqual([expect.stringContaining('hidden in the source')]);
     expect((await runAgain()).stderr).not.toContain('everyone');
   });
 
