@@ -4,6 +4,7 @@ import { dryRunFlag, protectionYesFlag } from '../cli/flags/common/confirm.js';
 import { advanced } from '../cli/flags/common/help-group.js';
 import { showSecretsFlag } from '../cli/flags/config/keys.js';
 import { registryFlag } from '../cli/flags/services/registry.js';
+import { adminFlag } from '../cli/flags/target/session.js';
 import { withoutVariable } from '../cli/flags/common/without-variable.js';
 import { identifyTarget } from '../cli/target/find-ensemble.js';
 import { liveOrigin } from '../cli/target/live-origin.js';
@@ -47,7 +48,11 @@ The URL contains an access token. Any user of this machine who knows the URL can
       summary: 'Port to listen on. [default: any free port]',
     })(),
     'no-open': boolean({ summary: 'Do not open the browser.' }),
-    'show-secrets': { ...showSecretsFlag['show-secrets'], summary: 'Show data that an ACL hides from other clients.' },
+    'show-secrets': {
+      ...showSecretsFlag['show-secrets'],
+      summary: 'Show the data in and below znodes with a restricted ACL.',
+    },
+    'admin-url': withoutVariable(adminFlag['admin-url']),
     ...protectionYesFlag,
     ...advanced({ ...dryRunFlag, registry: withoutVariable(registryFlag.registry) }),
   };

@@ -62,9 +62,11 @@ export interface Problem {
   readonly code: string;
   readonly message: string;
   readonly suggestions: readonly string[];
+  /** Whether the problem has ended a feed for good. */
+  readonly isFinal?: boolean;
 }
 
-/** New data or a problem from a feed. After a problem, the feed restarts automatically. */
+/** New data or a problem from a feed. After a problem, the feed restarts automatically, unless it is final. */
 export interface Update<Data = unknown> {
   readonly key: string;
   readonly command?: string;

@@ -1,8 +1,9 @@
 /** Runs the feeds of one browser tab. The feeds share a ZooKeeper session, so closing the tab removes their watches. */
 import { firstErrorOf } from '../runtime/async/clean-up.js';
 import type { ConnectedSession } from '../servers/connection/index.js';
-import { messageOf, ZkdError } from '../errors.js';
+import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
+import { adaptSuggestions } from './advice.js';
 import { closeWhenReconnected, type Feed, type FeedContext } from './feeds/feed.js';
 import type { UiContext } from './context.js';
 import { FEEDS, type Problem, type Update } from './protocol.js';
@@ -15,7 +16,7 @@ export function problemOf(thrown: unknown, { renderSuggestions }: UiContext): Pr
   return {
     code: error instanceof ZkdError ? error.code : 'failure',
     message: messageOf(error),
-    suggestions: error instanceof ZkdError ? renderSuggestions(error.suggestions) : [],
+    suggestions: error instanceof ZkdError ? renderSuggestions(adaptSuggestions(error.suggestions)) : [],
   };
 }
 
@@ -30,6 +31,9 @@ const SLOW_READ: Problem = {
 };
 
 const NOT_REPEATED = 'To spare the servers, zkd does not update this data. Reload the page to read it again';
+
+/** Whether a feed may succeed later. Only another argument helps against an invalid path. */
+const isTemporary = (error: unknown): boolean => !hasReason(firstErrorOf(error), 'invalid-path');
 
 export class Tab {
   readonly #context: ServerContext;
@@ -107,7 +111,10 @@ export class Tab {
         warnings.clear();
       }
     };
-    await retryUntilAborted({ signal, isOutage: () => true, onOutage, retryDelayMs: feed.retryDelayMs }, follow);
+    const policy = { signal, isOutage: isTemporary, onOutage, retryDelayMs: feed.retryDelayMs };
+    await retryUntilAborted(policy, follow).catch((error: unknown) =>
+      send({ problem: { ...problemOf(error, context), isFinal: true } }),
+    );
   }
 
   async #connect(signal: AbortSignal): Promise<ConnectedSession> {

@@ -138,11 +138,6 @@ export const replacingData = (text: string): Advice => new Advice([text], 'data-
 export const replacesData = (suggestion: Suggestion): boolean =>
   suggestion instanceof Advice && suggestion.kind === 'data-replacement';
 
-/** Whether the suggestion contains flags to pass, but no command. */
-export function suggestsOnlyFlags({ commands }: Advice): boolean {
-  return commands.length > 0 && commands.every(([first]) => first?.startsWith('-'));
-}
-
 /** Joins suggestions into one, like `Array.join`. */
 export function joinSuggestions(suggestions: readonly Suggestion[], separator: string): Advice {
   const joined = suggestions.map((suggestion, index) => advice`${index === 0 ? '' : separator}${suggestion}`);

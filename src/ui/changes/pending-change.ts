@@ -3,9 +3,9 @@ import { messageOf, ZkdError } from '../../errors.js';
 import { firstErrorOf, withCleanUp, type Defer } from '../../runtime/async/clean-up.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
+import { adaptSuggestions } from '../advice.js';
 import type { UiContext } from '../context.js';
 import { withoutFilter } from '../secret-filter.js';
-import { suggestsOnlyFlags } from '../../runtime/text/suggestion.js';
 import { makePlan, type RequestBody } from './make-plan.js';
 import type { AppliedChange, Plan, PlanContext, Preview, PreviewLine } from './plan.js';
 import { recheckRisks, reviewRisks } from './risks.js';
@@ -42,8 +42,8 @@ function describeFailure(error: unknown, ui: UiContext): Omit<AppliedChange, 'wa
   const { code, details, suggestions } = error instanceof ZkdError ? error : new ZkdError('failure', messageOf(error));
   const failed = (details['failed'] ?? []) as readonly { readonly message: string }[];
   const failures = failed.slice(0, MAX_FAILURES).map((failure) => failure.message);
-  // Advice on flags and on repeating a command is meant for the terminal.
-  const commands = suggestions.filter((suggestion) => typeof suggestion !== 'string' && !suggestsOnlyFlags(suggestion));
+  // Advice on repeating a command is meant for the terminal.
+  const commands = adaptSuggestions(suggestions.filter((suggestion) => typeof suggestion !== 'string'));
   const message = [messageOf(error), ...(code === 'partial' ? describeDone(details) : [])].join('. ');
   return {
     summary: null,

@@ -3,6 +3,7 @@ import type { Member } from '../../servers/health/index.js';
 import { createReport, examine, mapAdvice } from '../../operations/doctor/index.js';
 import { backoffMs } from '../../runtime/async/backoff.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { adaptDoctorFix } from '../advice.js';
 import { pollOnStatusChange, type FeedContext } from './feed.js';
 
 type ServerFacts = Awaited<ReturnType<typeof examine>>['servers'][number];
@@ -43,7 +44,8 @@ export const doctorFeed = {
         treeObserver: undefined,
       });
       const { cluster } = await monitor.status.read(signal);
-      const { conclusion, checks } = mapAdvice(createReport(facts), renderSuggestions);
+      const report = createReport(facts);
+      const { conclusion, checks } = mapAdvice(report, (fixes) => renderSuggestions(fixes.map(adaptDoctorFix)));
       return {
         time: new Date(facts.nowMs).toISOString(),
         wasHealthy,

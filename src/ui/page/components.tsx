@@ -87,7 +87,8 @@ function Loading() {
 /** Shows why a feed has no current data: it has failed, or it is still loading. */
 export function FeedStatus({ feed: { data, problem } }: Pick<CardProps<unknown>, 'feed'>) {
   if (!problem || problem.code === 'slow') return data === undefined ? <Loading /> : null;
-  return <Alert message={`${problem.message}. Retrying.`} suggestions={problem.suggestions} />;
+  const outlook = problem.isFinal ? '' : ' Retrying.';
+  return <Alert message={`${problem.message}.${outlook}`} suggestions={problem.suggestions} />;
 }
 
 const StaleBadge = ({ code, message }: Problem) => (

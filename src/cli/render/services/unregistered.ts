@@ -11,7 +11,8 @@ const describeMissingRecord = ({ container, cause }: Unregistered): string =>
 export function describeUnregistered(unregistered: readonly Unregistered[]): string[] {
   const named = unregistered.slice(0, MAX_NAMED);
   const warnings = named.map(describeMissingRecord);
-  if (unregistered.length > MAX_NAMED) warnings.push(`Use --json to see all ${unregistered.length} missing instances`);
+  if (unregistered.length > MAX_NAMED)
+    warnings.push(`To see all ${unregistered.length} missing instances, run the command with --json`);
   return warnings;
 }
 
