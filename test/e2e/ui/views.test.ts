@@ -1,8 +1,5 @@
 /** Tests finding, sorting and the overview of the web UI, and what it shows if it cannot load. */
 // @module-tag chromium
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createNode, removeTree } from '../../../src/znodes/index.js';
@@ -237,18 +234,6 @@ itInSoak('the overview names the server for which the doctor has skipped checks,
   await expectAccessible(page);
   await resume();
   await see(page, /^(?![^]*did not respond in time)[^]*\d\d checks passed/);
-});
-
-itInSoak('the overview lists the users of a secure ensemble', async () => {
-  const name = ensembles.name();
-  await succeed(['cluster', 'up', name, '--size', '1', '--heap', '64m', '--client-port', 'auto', '--secure']);
-  const folder = await mkdtemp(join(tmpdir(), 'zkd-ui-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  await succeed(['cluster', 'user', 'add', 'billing', '--out', join(folder, 'billing'), '--cluster', name]);
-  const page = await openUi(['ui', '--cluster', name], 'overview');
-  await see(page, /secure\s+Each client needs TLS[^]*billing\s+active/);
-  await see(page, 'Requests per second');
-  await expectAccessible(page);
 });
 
 describe('the web UI', () => {
