@@ -13,7 +13,7 @@ export function useTruncatedList<Item>(
 ): [readonly Item[], ComponentChildren] {
   const [limit, setLimit] = useState(initialLimit);
   const moreButton = items.length > limit && (
-    <button class="more" onClick={() => setLimit(limit + 200)}>
+    <button type="button" class="more" onClick={() => setLimit(limit + 200)}>
       {(items.length - limit).toLocaleString('en')} more
     </button>
   );

@@ -70,6 +70,17 @@ describe('the second click of a double click', () => {
   });
 });
 
+it('a click that shows more lines of a review does not save it', async () => {
+  const { page, writes } = await open('/long');
+  await press(page, 'Edit');
+  await page.getByRole('textbox', { name: 'Your text' }).fill('line\n'.repeat(700));
+  await press(page, 'Review changes');
+  await page.locator('.diff .more').click();
+  expect(await page.locator('.diff-line').count()).toBe(400);
+  await press(page, 'Keep editing');
+  expect(writes).toEqual([]);
+});
+
 describe('a held Enter key', () => {
   it('does not replace the version that has made a write fail', async () => {
     const { page, writes } = await open('/edited');
