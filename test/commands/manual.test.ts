@@ -57,7 +57,7 @@ describe('the pages that the source names', () => {
 
   it('exist', () => {
     const named = sources.flatMap((text) => found(text, /(?:\bdocs\/|')([\w/-]+\.md)\b/g));
-    expect(named).toContain('strimzi.md');
+    expect(named).toContain('examples/strimzi.md');
     expect(named.filter((page) => !pages.includes(`docs/${page}`))).toEqual([]);
   });
 
@@ -83,22 +83,29 @@ describe('a reference in a message, runbook or script of any release', () => {
     expect(readManual(`docs/${page}`, heading)).toContain(text);
   });
 
+  /** Follows the table of moved pages, as a reader does who misses a page. */
+  function currentPageOf(page: string): string {
+    const rows = readManual('docs/upgrading.md', 'Moved pages').split('\n');
+    const row = rows.find((line) => line.includes(`\`${page}\``));
+    return found(row ?? '', /\]\((.+)\)/g)[0] ?? page;
+  }
+
   it.each([
-    ['backup.md', '(moving.md)'],
+    ['backup.md', '--from-container'],
     ['compose.md', '--alias zookeeper'],
     ['compose.md', '(ensembles.md#keep-your-zoocfg-and-other-files)'],
     ['configuration.md', '# Templates'],
     ['doctor.md', '# Checks'],
     ['ensembles.md', '--volume ./jaas.conf'],
     ['export-format.md', '# The znodes'],
-    ['images.md', '(moving.md#import-the-data-of-another-server)'],
+    ['images.md', '(backup.md#import-the-data-of-another-server)'],
     ['moving.md', '--from-container'],
     ['registry.md', '# Registrator settings'],
     ['strimzi.md', 'zkd cluster unpack'],
     ['swarm.md', '# Differences from a single engine'],
     ['undo.md', '# Make the application notice'],
   ])('to %s leads to %s', (page, text) => {
-    expect(readManual(`docs/${page}`)).toContain(text);
+    expect(readManual(`docs/${currentPageOf(page)}`)).toContain(text);
   });
 });
 

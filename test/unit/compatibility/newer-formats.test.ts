@@ -1,6 +1,6 @@
 /**
  * Data that a newer zkd has stored: unknown fields survive every write of this zkd, and a later format version is
- * rejected without any change (docs/compatibility.md).
+ * rejected without any change (docs/upgrading.md).
  */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { SCHEMA as BALANCER_SCHEMA } from '../../../src/services/balancer/model/names.js';
