@@ -1,18 +1,16 @@
-/** The commands of docs/deploy.md, unchanged, on a machine of its own. */
+/** The commands of docs/services.md from the start of a service to its removal, unchanged, on a machine of its own. */
 // @module-tag root
-import { readFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';
 import { httpServerImage } from '../support/http-server.js';
 import { commandsOn, useSwarmHosts } from '../support/machines/swarm-hosts.js';
 import { useZkdImage } from '../support/machines/zkd-image.js';
-import { sectionOf } from '../support/scenarios/manual-section.js';
+import { readManual } from '../support/scenarios/manual-section.js';
 import { readSteps } from '../support/scenarios/manual-steps.js';
 
 const hosts = useSwarmHosts(['host1']);
 const zkdImage = useZkdImage();
 const { succeed, see } = commandsOn(hosts);
-const GUIDE = new URL('../../docs/deploy.md', import.meta.url);
-const REGISTRY = new URL('../../docs/registry.md', import.meta.url);
+const GUIDE = 'docs/services.md';
 const REQUEST = `node -e 'fetch("http://127.0.0.1:8080/").then(({ status }) => console.log("status " + status))'`;
 
 it('the service of the guide serves again after a power loss, and the rest of the guide works', async () => {
@@ -24,8 +22,9 @@ it('the service of the guide serves again after a power loss, and the rest of th
   );
   await succeed(`docker commit "$(docker create ${server})" nginx:1.28`);
   await succeed('zkd cluster up zk');
-  const agent = sectionOf(await readFile(REGISTRY, 'utf8'), 'Run the agent in a container');
-  const commands = readSteps(agent + (await readFile(GUIDE, 'utf8'))).map(({ command }) => command);
+  const agent = readManual(GUIDE, 'Run the agent in a container');
+  const [lifecycle = ''] = readManual(GUIDE).split('\n## Balance the load\n');
+  const commands = readSteps(agent + lifecycle).map(({ command }) => command);
   const firstRollout = commands.findIndex((command) => command.includes('rollout'));
   for (const command of commands.slice(0, firstRollout)) await succeed(command);
   await see(REQUEST, 'status 200');

@@ -1,4 +1,4 @@
-/** Follows docs/traefik.md with the real Traefik. The short form is test/commands/config/render-traefik.test.ts. */
+/** Follows docs/services.md with the real Traefik. The short form is test/commands/config/render-traefik.test.ts. */
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { request, type IncomingMessage } from 'node:http';
@@ -73,7 +73,7 @@ it('Traefik routes two host names as the guide shows, and a rollout loses no req
   });
   await Promise.all([up(name, '--size', '1', '--client-port', 'auto', '--image', IMAGE), buildImages(name, folder)]);
   const port = await freePort();
-  const guide = (await readTraefikGuide())
+  const guide = readTraefikGuide()
     .replaceAll(/\b(shop|blog)\b/g, `${name}-$1`)
     .replaceAll('nginx:', `zkdtest/${name}:`)
     .replaceAll('curl -fs localhost', 'server check')

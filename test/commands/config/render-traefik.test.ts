@@ -1,4 +1,4 @@
-/** The template of docs/traefik.md, on fakes. test/soak/traefik.test.ts runs the whole guide with Traefik. */
+/** Traefik's template in docs/services.md, on fakes. test/soak/traefik.test.ts runs the whole guide with Traefik. */
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { findFile, readTraefikGuide } from '../../support/scenarios/traefik-guide.js';
@@ -19,7 +19,7 @@ it("the guide's template routes each host name to the instances that are in serv
     };
     world.znodes.put(`/docker/shop/s${id}`, { data: JSON.stringify(record) });
   }
-  const { stdout } = await world.run('render', ['-'], { input: findFile(await readTraefikGuide(), 'routes.hbs') });
+  const { stdout } = await world.run('render', ['-'], { input: findFile(readTraefikGuide(), 'routes.hbs') });
   expect(parse(stdout)).toMatchObject({
     http: {
       routers: {

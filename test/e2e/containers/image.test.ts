@@ -33,7 +33,7 @@ it('runs the agent of the compose file in the manual, as an ordinary user', asyn
     topic: 'docker',
   });
 
-  const file = findCodeBlock(readManual('docs/registry.md'), '# compose.yaml\n');
+  const file = findCodeBlock(readManual('docs/services.md'), '# compose.yaml\n');
   const folder = await mkdtemp(join(tmpdir(), 'zkd-compose-'));
   // The image and the ensemble have other names here.
   await writeFile(

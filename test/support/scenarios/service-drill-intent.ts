@@ -1,4 +1,4 @@
-/** What the user of the service drill intends, according to docs/deploy.md. It never depends on zkd's output. Pure. */
+/** What the user of the service drill intends, according to the manual. It never depends on zkd's output. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 
 /** How a program reaches the ensemble. zkd puts these values into its container. */

@@ -1,9 +1,7 @@
 /** Reads the manual's guide for Traefik. */
-import { readFile } from 'node:fs/promises';
-import { findCodeBlock } from './manual-section.js';
+import { findCodeBlock, readManual } from './manual-section.js';
 
-export const readTraefikGuide = (): Promise<string> =>
-  readFile(new URL('../../../docs/traefik.md', import.meta.url), 'utf8');
+export const readTraefikGuide = (): string => readManual('docs/services.md', 'Route host names with Traefik');
 
 /** Returns the content of the code block whose first line is a comment with this file name. */
 export function findFile(guide: string, name: string): string {
