@@ -51,7 +51,7 @@ it('the steps of the manual move the data, the ACLs and the logins, and clients 
   const name = ensembles.name();
   const container = `${name}-old`;
   const address = await startOldServer(container, { [container]: BITNAMI_VOLUME_PATH });
-  const section = readManual('docs/moving.md', "Move off Bitnami's image");
+  const section = readManual('docs/backup.md', "Move off Bitnami's image");
   const steps = readSteps(section.replaceAll(/\bzk\b/g, name).replaceAll(/\bold\b/g, container)).map((step) => ({
     ...step,
     command: step.command.replace('127.0.0.1:2181', address),

@@ -16,7 +16,7 @@ import { sectionOf } from '../support/scenarios/manual-section.js';
 import { readSteps } from '../support/scenarios/manual-steps.js';
 import { Ledger, Operator } from '../support/scenarios/outage.js';
 
-const MANUAL = readFileSync(new URL('../../docs/outage.md', import.meta.url), 'utf8');
+const MANUAL = readFileSync(new URL('../../docs/runbooks.md', import.meta.url), 'utf8');
 const WHOLE_NAMESPACE = [{ apiGroups: ['', 'apps'], resources: ['*'], verbs: ['*'] }];
 
 const ensembles = useEnsembles();

@@ -1,5 +1,5 @@
 /**
- * Runs the shell blocks of docs/strimzi.md on a real Kubernetes, with a stand-in for the operator.
+ * Runs the shell blocks of docs/examples/strimzi.md on a real Kubernetes, with a stand-in for the operator.
  *
  * The blocks are identified by their order, and run in bash and in zsh.
  */
@@ -16,7 +16,7 @@ import { IMAGE, useEnsembles } from '../support/scenario.js';
 import { codeBlocksOf, findCodeBlock, readManual, sectionOf } from '../support/scenarios/manual-section.js';
 import { damageLogsIn, Ledger, Operator } from '../support/scenarios/outage.js';
 
-const PAGE = readManual('docs/strimzi.md');
+const PAGE = readManual('docs/examples/strimzi.md');
 const RUN = fileURLToPath(new URL('../../bin/run.js', import.meta.url));
 const blockIn = (heading: string, text = ''): string => findCodeBlock(sectionOf(PAGE, heading), text);
 const BLOCKS = {

@@ -41,7 +41,10 @@ export function checkLayout(reference: string, { env = {}, command = [] }: Image
   const [, vendor] = VENDOR_VARIABLES.find(([variable]) => env[variable] !== undefined) ?? [];
   if (vendor !== undefined) {
     throw new ZkdError('usage', `Image "${reference}" has the layout of ${vendor}: ${LAYOUT_REQUIREMENT}`, {
-      suggestions: ['--image zookeeper:3.9', `To keep the data of such a server, see ${manualPage('moving.md')}`],
+      suggestions: [
+        '--image zookeeper:3.9',
+        `To keep the data of such a server, see "Import the data of another server" in ${manualPage('backup.md')}`,
+      ],
       details: { image: reference, layout: vendor.toLowerCase() },
     });
   }

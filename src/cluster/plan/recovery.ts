@@ -1,5 +1,5 @@
 /**
- * Plans a recovery, which continues an ensemble from less than it has acknowledged (docs/recovery.md). One member's
+ * Plans a recovery, which continues an ensemble from less than it has acknowledged (docs/outage.md). One member's
  * data is the source, and the files of all other members are set aside. Pure.
  */
 import { ZkdError } from '../../errors.js';

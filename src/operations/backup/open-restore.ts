@@ -61,5 +61,6 @@ export function findOpenRestoreError(
 
 function describeLoginSteps(lost: readonly AccessRequirement[]): string {
   const setting = lost.includes('login') ? ', including --set sessionRequireClientSASLAuth=true' : '';
-  return `To keep the logins, add their file and settings${setting}: ${manualPage('moving.md')}`;
+  const section = `"Logins and TLS" in ${manualPage('backup.md')}`;
+  return `To keep the logins, add their file and settings${setting}. See ${section}`;
 }

@@ -29,7 +29,7 @@ const DEFAULT_HEAPS: Readonly<Record<string, string>> = {
 const OPTION_VARIABLES = ['JAVA_TOOL_OPTIONS', 'KAFKA_OPTS', 'SERVER_JVMFLAGS', 'JVMFLAGS'];
 
 const LOST_PROTECTIONS: Readonly<Record<Protection, string>> = {
-  sasl: `had SASL logins, but the ensemble has none, so clients cannot use the znodes whose ACLs require a login. To move the logins, see ${manualPage('moving.md')}`,
+  sasl: `had SASL logins, but the ensemble has none, so clients cannot use the znodes whose ACLs require a login. To move the logins, see "Logins and TLS" in ${manualPage('backup.md')}`,
   tls: 'used TLS, but the ensemble accepts plain connections without a certificate. To require TLS, use --secure',
 };
 

@@ -108,7 +108,7 @@ async function findReplicas(names: readonly string[], kubectl: Reader): Promise<
   const reason = 'the pods are not the replicas of one StatefulSet, so it cannot stop them by scaling';
   const isStrimzi = pods.some(({ metadata }) => metadata.labels?.['strimzi.io/name'] !== undefined);
   throw isStrimzi
-    ? noRunbookError(reason, [`For the commands that recover Strimzi, see ${manualPage('strimzi.md')}`])
+    ? noRunbookError(reason, [`For the commands that recover Strimzi, see ${manualPage('examples/strimzi.md')}`])
     : manualRecoveryError(reason);
 }
 

@@ -1,7 +1,7 @@
 /**
  * Runs random rounds of faults and commands on one ensemble, real or fake. Each round ends with the commands that zkd
  * suggests. It checks that "healthy" is true, that a backup has all earlier writes, that no command removes writes from
- * an undamaged member, that only a recovery loses any, and that each recovery follows docs/recovery.md.
+ * an undamaged member, that only a recovery loses any, and that each recovery follows docs/outage.md.
  *
  * Almost half of the rounds damage the files of a majority, and end with a recovery. The write check is skipped while a
  * member is throttled.

@@ -84,7 +84,7 @@ function suggestEmptyVolume(pod: PodPlacement): Suggestion {
 function suggestRunbook(lost: readonly ServerFacts[], runbook: Suggestion): Suggestion[] {
   const pods = listPods(lost);
   if (pods.some(({ claims }) => claims.length === 0))
-    return [`${ifLost(pods.length)}, ${BY_HAND} in ${manualPage('outage.md')}`];
+    return [`${ifLost(pods.length)}, ${BY_HAND} in ${manualPage('runbooks.md')}`];
   const removal = suggestRemoval(pods);
   if (removal === undefined) return [advice`${describeSwitchOff(pods)}. ${KEEP_CLAIMS}. ${runbook}`];
   return [removal, advice`A new pod stays pending if its volume is lost too. ${KEEP_CLAIMS}. ${runbook}`];
