@@ -1,7 +1,7 @@
 /**
  * Selects the engine from a flag, a variable, the docker context or the default socket, in that order
- * (docs/engines.md). The environment, the home directory and the files are injected, and no connection is opened. The
- * metadata of `docker context` is read in the format that docker/cli 20.10-28 writes (cli/context/store).
+ * (docs/installation.md). The environment, the home directory and the files are injected, and no connection is opened.
+ * The metadata of `docker context` is read in the format that docker/cli 20.10-28 writes (cli/context/store).
  */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';

@@ -205,7 +205,7 @@ describe('the Role of the manual', () => {
   }
 
   beforeAll(async () => {
-    const [role] = codeBlocksOf(readManual('docs/production.md', 'Permissions'), 'yaml');
+    const [role] = codeBlocksOf(readManual('docs/connecting.md', 'Permissions'), 'yaml');
     ({ rules } = parse(role) as { rules: RoleRule[] });
     await deployZooKeeper(node, { namespace: 'roles', size: 1 });
     await succeed('znode create /app --kube roles');

@@ -25,7 +25,7 @@ const POLL = { timeout: 180_000, interval: 1000 };
 const DELETE_CLAIMS = '{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Delete"}}}';
 
 function readRulesOfManual(): RoleRule[] {
-  const roles = codeBlocksOf(readManual('docs/production.md', 'Permissions'), 'yaml');
+  const roles = codeBlocksOf(readManual('docs/connecting.md', 'Permissions'), 'yaml');
   return roles.flatMap((text) => (parse(text) as { rules: RoleRule[] }).rules);
 }
 

@@ -1,4 +1,4 @@
-/** The format of `znode export`, as described in `docs/export-format.md`. Pure. */
+/** The format of `znode export`, as described in `docs/reference/export-format.md`. Pure. */
 import { isUtf8 } from 'node:buffer';
 import { ZkdError } from '../../errors.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
