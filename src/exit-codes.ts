@@ -6,7 +6,7 @@ export const EXIT_CODES = {
   ok: { number: 0, meaning: 'The command succeeded, or had nothing to do.' },
   failure: { number: 1, meaning: 'An unexpected error occurred.' },
   usage: { number: 2, meaning: 'A flag, argument or input file is invalid, or a confirmation is missing.' },
-  'not-found': { number: 3, meaning: 'The ensemble, member, container, znode, key or lock does not exist.' },
+  'not-found': { number: 3, meaning: 'The ensemble, member, container, znode or key does not exist.' },
   conflict: {
     number: 4,
     meaning: 'Something already exists, has a different version or is not empty, or a port or name is in use.',

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { BUILTINS } from '../../src/cli/shell/builtins.js';
+import { REASONS } from '../../src/reasons.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { jsonFieldsTable } from '../support/json/json-help.js';
 import { jsonPage } from '../support/json/json-page.js';
@@ -48,6 +49,15 @@ it('every command that can stream has its lines listed, even if it also has a re
 it('all types have names that a reader can tell apart, and no field is untyped', () => {
   expect(Object.keys({ ...shapes.objects, ...shapes.values }).filter((name) => /\d$/.test(name))).toEqual([]);
   expect(JSON.stringify(shapes).match(/"[^"]+":"[^"]*anything[^"]*"/g)).toEqual(['"details":"{anything}"']);
+});
+
+it('every reason that an error can have is explained in a sentence', () => {
+  const meanings = Object.values(REASONS).flatMap((section) => Object.entries<string>(section));
+  const explained = meanings.filter(([, meaning]) => /^\S+ .+\.$/.test(meaning)).map(([reason]) => reason);
+  const types = Object.values(shapes.details).flatMap((fields) => fields['reason?']?.split(' | ') ?? []);
+  const reasons = types.flatMap((type) => shapes.values[type] ?? type.replaceAll("'", ''));
+  expect(reasons).toContain('claimed');
+  expect(reasons.filter((reason) => !explained.includes(reason))).toEqual([]);
 });
 
 // Out of date after a change of a document: `npm run test:surface` writes it again.

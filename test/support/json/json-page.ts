@@ -1,4 +1,5 @@
 /** Generates the manual's page about JSON documents from the types in the sources. */
+import { REASONS } from '../../../src/reasons.js';
 import type { Fields, Shapes } from './json-shapes.js';
 
 const TOPICS = ['cluster', 'znode', 'compose', 'containers', 'lb', 'config', 'lock', 'leader', 'session'];
@@ -21,8 +22,9 @@ zkd cluster status --json | jq .healthy
 - \`znode shell\` prints the document of each command that it runs, one per line. The commands that exist only there
   are listed under names such as \`znode shell: pwd\`. Those without a result, such as \`cd\`, print nothing.
 - Commands that run a program leave stdout to that program: \`cluster exec\`, \`cluster shell\`, \`lock run\`, \`leader run\`,
-  \`config exec\`, \`cluster run -- COMMAND\` and \`znode watch -- COMMAND\`. To get their document, use \`--result FILE\` if
-  the command has that flag. If they fail before the program starts, \`--json\` prints the error on stdout.
+  \`config exec\`, \`containers run --rm\`, \`cluster run -- COMMAND\` and \`znode watch -- COMMAND\`. They print no
+  document, but \`--result FILE\` saves one if the command has that flag. If they fail before the program starts,
+  \`--json\` prints the error on stdout.
 - With \`--json\`, zkd never prompts. Use \`--yes\` to confirm a change.
 - Later releases may add fields and values, so ignore those that you do not know. If one is removed or changed, the
   changelog has an [upgrade step](compatibility.md).
@@ -48,7 +50,8 @@ large for a JSON number.
 ## Failures
 
 If a command fails, it prints this document instead of its result. It also prints the usual message on stderr, unless
-both streams are the same file or pipe, as with \`2>&1\`. [Exit codes](exit-codes.md) lists the values of \`error.code\`.
+both streams are the same file or pipe, as with \`2>&1\`. [Exit codes](exit-codes.md) lists the values of \`error.code\`,
+and [Reasons](#reasons) those of \`error.details.reason\`.
 
 zkd cannot see a \`2>&1\` after \`docker run\`, \`docker exec\` or ssh, because they give it two separate streams.
 The merged output then also has the message, and is not valid JSON, so parse only stdout.`;
@@ -94,6 +97,18 @@ const shapeOf = (shape: Fields | string): string =>
 const table = (head: readonly [string, string], rows: readonly (readonly [string, string])[]): string =>
   [head, ['---', '---'], ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n');
 
+const REASONS_INTRODUCTION = `## Reasons
+
+If an error has \`error.details.reason\`, that value tells its cause apart from the others with the same exit code.
+\`closed\` and \`unproven\` each appear in two tables.`;
+
+function formatReasons(): string[] {
+  return Object.entries(REASONS).flatMap(([title, meanings]) => {
+    const rows = Object.entries<string>(meanings).map(([reason, meaning]) => [`\`${reason}\``, meaning] as const);
+    return [`### ${title}`, table(['Reason', 'Meaning'], rows)];
+  });
+}
+
 /** Returns the page that describes what `zkd COMMAND --json` prints, for authors of scripts. */
 export function jsonPage({ results, lines, details, objects, values }: Shapes): string {
   const { 'COMMAND that fails': failure = {}, ...documents } = results;
@@ -130,5 +145,7 @@ export function jsonPage({ results, lines, details, objects, values }: Shapes): 
     '## Values',
     table(['Name', 'Strings'], lists),
     MEANINGS,
+    REASONS_INTRODUCTION,
+    ...formatReasons(),
   ].join('\n\n')}\n`;
 }
