@@ -1,7 +1,7 @@
 /** The pages that explain what all commands share. The manual has the same pages. Pure. */
 import { KUBE_SETTINGS } from '../../servers/remotes/index.js';
-import { TOPIC_VARIABLES } from '../input/topic-variables.js';
 import type { Catalogue, FlagHelp, TopicHelp } from './catalogue.js';
+import { environmentPage } from './environment.js';
 import type { Page } from './page.js';
 import { exitCodeRows, flagRows } from './rows.js';
 
@@ -66,58 +66,6 @@ function connectionPage({ sharedFlags }: Catalogue): Page {
   ];
 }
 
-function environmentPage({ sharedFlags }: Catalogue): Page {
-  const ofFlags = sharedFlags.filter(({ name, variable }) => variable !== undefined && !name.startsWith('to-'));
-  const overrides = TOPIC_VARIABLES.map(
-    (variable) => `For the ${variable.topic} commands, ${variable.name} overrides ${variable.overrides}.`,
-  );
-  return [
-    {
-      text: 'Many flags have a variable, which --help-all shows. A flag overrides its variable. A variable has one meaning in all commands. Apart from the target, no variable selects or widens what a command changes, and none confirms a change. Like its flag, a setting also applies when a command updates an ensemble or a balancer.',
-    },
-    {
-      text: 'If a variable is named after a flag of the command, such as ZKD_RECURSIVE, and no command reads it, the command exits with 2 unless you pass that flag, or the variable turns off a switch that is off anyway. An empty variable counts as unset.',
-    },
-    {
-      title: 'ZKD',
-      rows: [
-        ['ZKD_AUTH', 'Credentials, one scheme:credential per line, or "kerberos". A remote ignores them.'],
-        ['ZKD_TLS_PASSPHRASE', 'Passphrase of an encrypted key or store.'],
-        [
-          'ZKD_DRY_RUN',
-          'If true, commands only show what they would change. Those without --dry-run exit with 2, unless they run your program.',
-        ],
-        [
-          'ZKD_DEBUG',
-          'If set, zkd prints stack traces and the errors that it ignores. With "engine", "zookeeper" or "engine,zookeeper", it also prints each request to them.',
-        ],
-        ['ZKD_CLIENT', 'If "zookeeper", zkd uses the npm package of that name instead of its own client.'],
-      ],
-    },
-    { title: 'SHARED FLAGS', rows: ofFlags.map(({ name, variable = '' }) => [variable, `Sets --${name}.`]) },
-    {
-      title: 'OTHER PROGRAMS',
-      rows: [
-        ['DOCKER_HOST', 'Selects the engine, as for docker. So does DOCKER_CONTEXT.'],
-        ['DOCKER_CONFIG', 'Folder with the contexts, registry logins and proxies of docker.'],
-        ['DOCKER_AUTH_CONFIG', 'Registry logins as JSON. They override those of docker login.'],
-        ['DOCKER_CERT_PATH', 'Folder with the TLS files for the engine. DOCKER_TLS_VERIFY turns verification on.'],
-        ['KRB5_CONFIG', 'Configuration of Kerberos. KRB5CCNAME selects the ticket cache.'],
-        ['NO_COLOR', 'Turns colours and animation off. FORCE_COLOR turns colours on.'],
-        ['CI', 'Turns animation off.'],
-        ['VISUAL, EDITOR', 'The editor of "znode edit".'],
-        ['BROWSER', 'The program that opens the web UI.'],
-        ['XDG_CONFIG_HOME', 'Parent folder of the remotes file. [default: ~/.config]'],
-        ['XDG_STATE_HOME', "Parent folder of the shell's history and other state. [default: ~/.local/state]"],
-      ],
-    },
-    {
-      title: 'VARIABLES WITH A TOPIC',
-      text: `If a flag has another meaning in another topic, its variable has the name of the topic, such as ZKD_CLUSTER_FILE or ZKD_LB_IMAGE. ${overrides.join(' ')}`,
-    },
-  ];
-}
-
 function exitCodesPage(): Page {
   return [
     {
@@ -140,6 +88,6 @@ function exitCodesPage(): Page {
 
 export const HELP_TOPICS: readonly HelpTopic[] = [
   { name: 'connection', summary: 'Select a ZooKeeper and an engine, and log in', page: connectionPage },
-  { name: 'environment', summary: 'Environment variables that zkd reads', page: environmentPage },
+  { name: 'environment', summary: 'Environment variables that zkd reads and sets', page: environmentPage },
   { name: 'exit-codes', summary: 'Exit codes and their meanings', page: exitCodesPage },
 ];
