@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# npm run record: records docs/demo.svg, the terminal session in the README, from a real run. It needs a container
-# engine, the ports 2181 to 2183, and termtosvg (apt-get install termtosvg). Without an image registry, set
-# ZKD_CLUSTER_IMAGE.
+# npm run record: records the pictures of the README, docs/demo.svg and docs/ui.png, from a real run. It needs a
+# container engine, the ports 2181 to 2183, termtosvg and Chromium (apt-get install termtosvg chromium-headless-shell).
+# Without an image registry, set ZKD_CLUSTER_IMAGE.
 set -euo pipefail
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -30,10 +30,30 @@ show() {
   sleep 2.5
 }
 
+# Starts a service, and lets a process hold a lock until the file $1 exists. The ensemble's image stands in for the
+# service's, so that no other image is needed.
+start_clients() {
+  local image
+  image=$(docker inspect --format '{{.Config.Image}}' "zkd-$ZKD_CLUSTER-1")
+  zkd containers run --service billing --replicas 2 --port 80 --stop-timeout 1s --wait "$image" sleep 600
+  # shellcheck disable=SC2016
+  zkd lock run /locks/migrate -- sh -c 'touch "$0.held"; until [ -e "$0" ]; do sleep 0.2; done' "$1" &
+  until [ -e "$1.held" ]; do
+    kill -0 $!
+    sleep 0.2
+  done
+}
+
 # Runs inside the recorded terminal. Creates the file $1 if every command has succeeded.
 play() {
   local point
   show 0 'zkd cluster up'
+  start_clients "$1.release" >/dev/null 2>&1
+  printf '\e[90m# Meanwhile, a service has started, and a migration has taken a lock.\e[0m\n'
+  show 0 'zkd containers ls'
+  show 0 'zkd lock inspect'
+  touch "$1.release"
+  wait
   clear
   show 0 'zkd znode create /app/color blue --parents'
   show 0 'zkd cluster fault kill leader'
@@ -61,14 +81,16 @@ record() {
     exit 1
   fi
   folder=$(mktemp -d)
-  trap 'zkd cluster down --volumes --force --quiet; rm -r "$folder"' EXIT
+  trap 'zkd cluster down --services --volumes --force --quiet; rm -r "$folder"' EXIT
   env -u CI -u NO_COLOR TERM=xterm termtosvg "$folder/demo.svg" --command "bash '$0' play '$folder/complete'" \
-    --screen-geometry 104x24 --template window_frame --min-frame-duration 60 --loop-delay 3000
+    --screen-geometry 104x24 --template window_frame --min-frame-duration 60 --max-frame-duration 3000 \
+    --loop-delay 3000
   if [ ! -e "$folder/complete" ]; then
     echo 'A command has failed, so docs/demo.svg was not replaced.' >&2
     exit 1
   fi
   mv "$folder/demo.svg" "$root/docs/demo.svg"
+  node "$root/bin/lib/record-ui.js"
 }
 
 "${@:-record}"
