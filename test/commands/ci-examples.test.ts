@@ -29,8 +29,10 @@ describe('the examples for CI', () => {
   );
 
   it('include the script of the README, which is run as part of the guide', () => {
-    for (const text of ['./test.sh', 'pipefail'])
-      expect(findCodeBlock(read('README.md'), text)).toBe(findCodeBlock(read('docs/ci.md'), text));
+    const readme = read('README.md');
+    const guide = read('docs/ci.md');
+    expect(readme).toContain(`\`${findCodeBlock(guide, './test.sh').trim()}\``);
+    expect(findCodeBlock(readme, 'pipefail')).toBe(findCodeBlock(guide, 'pipefail'));
   });
 
   it('pass actionlint', { tags: ['actionlint'] }, () => {

@@ -18,7 +18,7 @@ it('the README works from top to bottom, and prints what it shows', async () => 
     .replaceAll(/\bzk\b/g, name)
     .replaceAll(/\bbilling\b/g, service)
     .replaceAll('nginx:1.28', `${IMAGE} sleep 600`);
-  const shown = readSteps(page.slice(page.indexOf('## Three commands')));
+  const shown = readSteps(page.slice(page.indexOf('## Start an ensemble')));
   const steps = shown.map((step) =>
     step.command.startsWith('zkd znode restore') ? { ...step, command: `${step.command}\ny` } : step,
   );

@@ -9,8 +9,8 @@ import { HELP_TOPICS } from './topics.js';
 
 const FIRST_COMMANDS: readonly Row[] = [
   ['zkd cluster up', 'Start an ensemble of three members'],
-  ['zkd cluster status', 'Show its leader and its health'],
-  ['zkd znode shell', 'Explore its data'],
+  ['zkd containers ls', 'List the containers that are registered in it'],
+  ['zkd lock inspect', 'Show who holds its locks, and who waits'],
   ['zkd ui', 'Open the web UI'],
 ];
 
@@ -47,7 +47,11 @@ export function rootPage({ commands, topics, sharedFlags }: Catalogue): Page {
     },
     {
       title: 'LEARN MORE',
-      lines: ['Run "zkd help COMMAND" or "zkd help TOPIC".', `Manual: ${manualPage('README.md')}`],
+      lines: [
+        'Run "zkd help COMMAND" or "zkd help TOPIC".',
+        `Manual: ${manualPage('README.md')}`,
+        `During an outage: ${manualPage('outage.md')}`,
+      ],
     },
   ];
 }

@@ -48,8 +48,10 @@ it.each([
   expect(await shown(...words, '--help', '--json')).toEqual(json);
 });
 
-it('of zkd starts with commands to try', async () => {
-  expect((await helped()).stdout).toMatch(/^.*\n\nTRY FIRST\n {2}zkd cluster up /);
+it('of zkd starts with the three core commands, and names the page for outages', async () => {
+  const { stdout } = await helped();
+  expect(stdout).toMatch(/^.*\n\nTRY FIRST\n {2}zkd cluster up .*\n {2}zkd containers ls .*\n {2}zkd lock inspect /);
+  expect(stdout).toMatch(/docs\/outage\.md$/m);
 });
 
 it('of zkd mentions Kubernetes, backups and undo', async () => {

@@ -145,6 +145,13 @@ describe('the script at the start of the guide', () => {
     expect(await listServices()).toBe('');
   });
 
+  it('fails at its last line if a replica has died during the migration', async () => {
+    const job = await createJob();
+    await job.saveScript(withService().replace('./migrate\n', './migrate\ndocker kill web-1\n'));
+    const { stdout, exitCode } = await job.start(COMMAND);
+    expect(exitCode, stdout).toBe(10);
+  });
+
   it('leaves nothing if the runner kills it while a service ignores its stop signal', async () => {
     const job = await createJob();
     const script = withService('--env IS_STUBBORN=1 --stop-timeout 5s');
