@@ -1,6 +1,6 @@
 /**
  * The exit codes of zkd. The help, `docs/exit-codes.md` and the JSON document of an error are generated from this
- * table. Scripts rely on these numbers, so a change needs an upgrade step (docs/compatibility.md).
+ * table. Scripts rely on these numbers, so a change needs an upgrade step (docs/upgrading.md).
  */
 export const EXIT_CODES = {
   ok: { number: 0, meaning: 'The command succeeded, or had nothing to do.' },

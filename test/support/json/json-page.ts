@@ -27,7 +27,7 @@ zkd cluster status --json | jq .healthy
   \`--json\` prints the error on stdout.
 - With \`--json\`, zkd never prompts. Use \`--yes\` to confirm a change.
 - Later releases may add fields and values, so ignore those that you do not know. If one is removed or changed, the
-  changelog has an [upgrade step](compatibility.md).
+  changelog has an [upgrade step](upgrading.md).
 
 ## Types
 
