@@ -145,9 +145,13 @@ describe('the script at the start of the guide', () => {
     expect(await listServices()).toBe('');
   });
 
-  it('fails at its last line if a replica has died during the migration', async () => {
+  it('fails at its last line if a replica has crashed during the migration', async () => {
     const job = await createJob();
-    await job.saveScript(withService().replace('./migrate\n', './migrate\ndocker kill web-1\n'));
+    // "docker kill" would count as a deliberate stop.
+    const server = `sh -c 'trap exit TERM; until [ -e /crash ]; do sleep 0.2; done; exit 1'`;
+    const crash = 'docker exec --detach web-1 touch /crash; docker wait web-1';
+    const script = withService().replace('--wait worker:1', `--wait worker:1 ${server}`);
+    await job.saveScript(script.replace('./migrate\n', `./migrate\n${crash}\n`));
     const { stdout, exitCode } = await job.start(COMMAND);
     expect(exitCode, stdout).toBe(10);
   });
