@@ -6,6 +6,7 @@ import { currentDataOf, stayConnected, useFeed, useConnection } from './live.js'
 import { Alert, Badge, Empty } from './components.js';
 import { ErrorBoundary } from './error-boundary.js';
 import { ignoreRepeatedInput } from './repeated-input.js';
+import { keepFocus } from './keep-focus.js';
 import { isStorageBlocked, readStored, writeStored } from './storage.js';
 import { Locks } from './views/locks.js';
 import { Overview } from './views/overview.js';
@@ -92,7 +93,7 @@ function Page() {
         )}
         <ThemeButton />
       </header>
-      <main class={problem || isEnsembleDown ? 'disconnected' : ''}>
+      <main class={problem || isEnsembleDown ? 'disconnected' : ''} onClickCapture={keepFocus}>
         <BrowserProblems />
         {problem && <Alert {...problem} message={`${greeting ? 'The data shown is stale. ' : ''}${problem.message}`} />}
         {isEnsembleDown && (

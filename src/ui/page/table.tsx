@@ -1,23 +1,28 @@
 /** The table of all views. It sorts, filters, and limits the number of rendered rows. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import { useEntryState } from './address.js';
 import { filterRows, sortRows, type CellValue } from './table-rows.js';
 
 /** A shorter table can be read at a glance, so it has no filter. */
 const MIN_ROWS_FOR_FILTER = 2;
+const INITIAL_ROWS = 100;
+const ITEMS_PER_STEP = 200;
 
-/** Returns the first items of a long list, and a button that shows more. */
+/** Returns the first items of a long list, and a button that shows more. The button stays, so it keeps the focus. */
 export function useTruncatedList<Item>(
   items: readonly Item[],
   initialLimit: number,
 ): [readonly Item[], ComponentChildren] {
-  const [limit, setLimit] = useState(initialLimit);
-  const moreButton = items.length > limit && (
-    <button type="button" class="more" onClick={() => setLimit(limit + 200)}>
-      {(items.length - limit).toLocaleString('en')} more
+  const [added, setAdded] = useState(0);
+  const visible = items.slice(0, initialLimit + added);
+  const hiddenCount = items.length - visible.length;
+  const moreButton = items.length > initialLimit && (
+    <button type="button" class="more" onClick={() => setAdded(hiddenCount > 0 ? added + ITEMS_PER_STEP : 0)}>
+      {hiddenCount > 0 ? `${hiddenCount.toLocaleString('en')} more` : 'Show fewer'}
     </button>
   );
-  return [items.slice(0, limit), moreButton];
+  return [visible, moreButton];
 }
 
 export interface Column<Row> {
@@ -36,6 +41,8 @@ interface TableProps<Row> {
   readonly empty?: ComponentChildren;
   /** Identifies a row, so that the state of its cells stays with it when the order changes. */
   readonly keyOf?: (row: Row) => string;
+  /** The number of first rows that are shown in any case. */
+  readonly minRows?: number;
 }
 
 interface SortOrder {
@@ -58,16 +65,18 @@ function nextOrder(order: SortOrder | undefined, title: string): SortOrder | und
   return order.direction === 'ascending' ? { title, direction: 'descending' } : undefined;
 }
 
-export function Table<Row>({ rows, columns: definitions, empty, keyOf }: TableProps<Row>) {
-  const [filter, setFilter] = useState('');
-  const [order, setOrder] = useState<SortOrder>();
+export function Table<Row>({ rows, columns: definitions, empty, keyOf, minRows = 0 }: TableProps<Row>) {
+  // The tables of a view differ in their columns.
+  const name = Object.keys(definitions).join();
+  const [filter, setFilter] = useEntryState(`filter ${name}`, '');
+  const [order, setOrder] = useEntryState<SortOrder | undefined>(`order ${name}`, undefined);
   const columns = Object.entries(definitions).map(([title, definition]) => ({ title, ...toColumn(definition) }));
   const matching = filterRows(rows, filter, (row) => columns.map(({ value }) => value(row)));
   const sortColumn = columns.find(({ title }) => title === order?.title);
   const sorted = sortColumn
     ? sortRows(matching, sortColumn.sortBy ?? sortColumn.value, order?.direction === 'descending')
     : matching;
-  const [visible, moreButton] = useTruncatedList(sorted, 100);
+  const [visible, moreButton] = useTruncatedList(sorted, Math.max(INITIAL_ROWS, minRows));
   const [hasFocus, setHasFocus] = useState(false);
   const isFilterInUse = filter !== '' || hasFocus;
   if (rows.length === 0 && !isFilterInUse) return <>{empty}</>;

@@ -1,11 +1,10 @@
 /** The deadlocks on the overview. */
-import { useState } from 'preact/hooks';
 import { formatCount } from '../../../runtime/text/plural.js';
 import type { DataOf } from '../../protocol.js';
 import { linkTo } from '../address.js';
 import { Badge, Card, formatTime } from '../components.js';
-import { useFeed } from '../live.js';
 import { NotLive, NotSearched } from './tree-search.js';
+import { useSearch } from './use-search.js';
 import { DeadlockAlerts } from './wait-graph.js';
 
 function SearchResult({ time, lockCount, locks, deadlocks, hasChanged }: NonNullable<DataOf<'deadlocks'>['search']>) {
@@ -27,10 +26,12 @@ function SearchResult({ time, lockCount, locks, deadlocks, hasChanged }: NonNull
 }
 
 export function DeadlocksCard() {
-  const [requestCount, setRequestCount] = useState(0);
-  const request = (): void => setRequestCount(requestCount + 1);
+  const { feed, request } = useSearch('deadlocks', {
+    argumentOf: (requestCount) => (requestCount === 0 ? '' : String(requestCount)),
+    hasEnded: ({ search }) => search?.isLive === false,
+  });
   return (
-    <Card title="Deadlocks" feed={useFeed('deadlocks', requestCount === 0 ? '' : String(requestCount))}>
+    <Card title="Deadlocks" feed={feed}>
       {({ search, nodeCount }) =>
         search ? (
           <>

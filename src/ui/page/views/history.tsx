@@ -100,7 +100,10 @@ function Changes({ path, history }: { readonly path: string; readonly history: H
           <Entry key={change.id} change={change} path={path} exists={exists} />
         ))}
       </ol>
-      {moreButton || <p class="faint">{isTruncated ? 'Older changes are left out. The command lists all.' : reach}</p>}
+      {moreButton}
+      {visible.length === changes.length && (
+        <p class="faint">{isTruncated ? 'Older changes are left out. The command lists all.' : reach}</p>
+      )}
     </div>
   );
 }

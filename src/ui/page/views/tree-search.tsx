@@ -1,24 +1,18 @@
 /** Shows a search of the tree, which in a large tree starts only if the user asks. */
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
 import type { TreeSearch } from '../../feeds/large-tree.js';
 import { Badge, formatTime } from '../components.js';
-import { useFeed, type FeedState } from '../live.js';
+import { useSearch, type SearchState } from './use-search.js';
 
-type SearchFeedName = 'locks' | 'leaders';
+export const hasEnded = (search: TreeSearch<unknown> | undefined): boolean =>
+  search?.state === 'found' && search.endedAt !== null;
 
-export interface TreeSearchState<Name extends SearchFeedName> {
-  readonly feed: FeedState<Name>;
-  readonly request: () => void;
-}
-
-/** Subscribes to a search below a path. Each call of `request` starts a new search. */
-export function useTreeSearch<Name extends SearchFeedName>(name: Name, path: string): TreeSearchState<Name> {
-  const [requests, setRequests] = useState({ path, count: 0 });
-  const count = requests.path === path ? requests.count : 0;
-  const feed = useFeed(name, count === 0 ? path : `${count} ${path}`);
-  return { feed, request: () => setRequests({ path, count: count + 1 }) };
-}
+/** Subscribes to a search below a path. */
+export const useTreeSearch = <Name extends 'locks' | 'leaders'>(name: Name, path: string): SearchState<Name> =>
+  useSearch(name, {
+    argumentOf: (requestCount) => (requestCount === 0 ? path : `${requestCount} ${path}`),
+    hasEnded: (search) => hasEnded(search as TreeSearch<unknown>),
+  });
 
 export const foundIn = <Found,>(search: TreeSearch<Found> | undefined): Found | undefined =>
   search?.state === 'found' ? search.found : undefined;

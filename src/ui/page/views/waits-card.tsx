@@ -2,7 +2,8 @@
 import type { Contender, LockState } from '../../../services/recipes/index.js';
 import { isWithin } from '../../../zookeeper/paths.js';
 import { Card } from '../components.js';
-import { foundIn, SearchOutcome, useTreeSearch, type TreeSearchState } from './tree-search.js';
+import { foundIn, hasEnded, SearchOutcome, useTreeSearch } from './tree-search.js';
+import type { SearchState } from './use-search.js';
 import { WaitGraph, type Locks } from './wait-graph.js';
 
 const contendersOf = ({ holders, waiters }: LockState): Contender[] => [...holders, ...waiters];
@@ -34,9 +35,9 @@ function addOuterDeadlocks(root: string, subtree: Locks, tree: Locks): Locks | u
 interface WaitsProps {
   readonly path: string;
   /** The search of the selected path. Without a path, it is the same as `tree`. */
-  readonly selected: TreeSearchState<'locks'>;
+  readonly selected: SearchState<'locks'>;
   readonly found: Locks;
-  readonly tree: TreeSearchState<'locks'>;
+  readonly tree: SearchState<'locks'>;
 }
 
 export function WaitsCard({ selected, path }: Pick<WaitsProps, 'selected' | 'path'>) {
@@ -56,9 +57,8 @@ function Waits({ path, selected, found, tree }: WaitsProps) {
   const command = feed.command?.replace('lock ls', 'lock graph') ?? '';
   const warnings = extended ? (feed.warnings ?? []) : [];
   const problem = selected.feed.problem ?? tree.feed.problem;
-  const hasEnded = selected.feed.data?.state === 'found' && selected.feed.data.endedAt !== null;
   // The graph is live only if both searches are.
-  const limiting = hasEnded ? selected : tree;
+  const limiting = hasEnded(selected.feed.data) ? selected : tree;
   return (
     <Card title="Who waits for whom" feed={{ ...feed, warnings, command, problem }}>
       {() => (
