@@ -1,6 +1,7 @@
 /** The feeds for the status, the load, the security and the last election. */
 import { listUsers, traceEnsemble, withRenderedSuggestions } from '../../cluster/index.js';
 import type { TraceEvent } from '../../servers/server-log/index.js';
+import { ClientNames } from './client-names.js';
 import { pollOnStatusChange, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { UiContext } from '../context.js';
@@ -26,11 +27,13 @@ export const samplesFeed = {
 
 export const loadFeed = {
   command: () => cmd`zkd cluster top`,
-  async *follow(_: string, { monitor, signal, listOwnSessions }: FeedContext) {
+  async *follow(_: string, context: FeedContext) {
+    const { monitor, signal, listOwnSessions } = context;
+    const names = new ClientNames();
     for await (const { sessions, paths, notes } of monitor.load.follow(signal)) {
       const ownIds = await listOwnSessions();
-      const otherSessions = sessions?.filter(({ id }) => !ownIds.includes(id));
-      yield { sessions: otherSessions?.slice(0, MAX_BUSIEST), paths: paths?.slice(0, MAX_BUSIEST), notes };
+      const busiest = sessions?.filter(({ id }) => !ownIds.includes(id)).slice(0, MAX_BUSIEST);
+      yield { sessions: busiest && (await names.addTo(busiest, context)), paths: paths?.slice(0, MAX_BUSIEST), notes };
     }
   },
 };

@@ -2,17 +2,16 @@
 import { formatLastOperation } from '../../../cli/render/sessions/operation.js';
 import { describeOwner } from '../../../cli/render/sessions/owner.js';
 import type { PathLoad, SessionLoad } from '../../../operations/top/index.js';
-import { Card, Empty, formatNumber, numberColumn, pathColumn, SessionLink, Table } from '../components.js';
+import { Card, Empty, formatNumber, numberColumn, OwnerLink, pathColumn, SessionLink, Table } from '../components.js';
 import { useFeed } from '../live.js';
 
 const NOT_MEASURED = <Empty>The servers have not reported these metrics. The notes above the charts say why.</Empty>;
 
-const describeClient = ({ owner, address }: SessionLoad): string =>
-  owner.certainty === 'unknown' ? address : describeOwner(owner);
-
 const renderClient = (session: SessionLoad) => (
   <>
-    <p>{describeClient(session)}</p>
+    <p>
+      <OwnerLink owner={session.owner} />
+    </p>
     <small>
       <SessionLink id={session.id} />
     </small>
@@ -29,7 +28,7 @@ export function Busiest() {
             rows={sessions ?? []}
             empty={sessions ? <Empty>No other client has sent a request in the last interval.</Empty> : NOT_MEASURED}
             columns={{
-              Client: { value: (session) => `${describeClient(session)} ${session.id}`, render: renderClient },
+              Client: { value: (session) => `${describeOwner(session.owner)} ${session.id}`, render: renderClient },
               Member: ({ member }) => member,
               'Requests/s': numberColumn(({ requestsPerSecond }) => requestsPerSecond, formatNumber),
               'Last request': formatLastOperation,

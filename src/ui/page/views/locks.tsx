@@ -24,7 +24,7 @@ import type { Column } from '../table.js';
 import { foundIn, SearchOutcome, useTreeSearch } from './tree-search.js';
 import { WaitsCard } from './waits-card.js';
 
-function quoteName(contender: Pick<Contender, 'data' | 'owner'>): string {
+export function quoteName(contender: Pick<Contender, 'data' | 'owner'>): string {
   const name = contenderName(contender);
   return name === null ? '' : ` “${shortenName(name)}”`;
 }
