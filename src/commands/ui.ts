@@ -15,7 +15,7 @@ import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ExitCodeName } from '../exit-codes.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { parseWholeNumber } from '../runtime/text/quantities.js';
-import type { UiContext } from '../ui/context.js';
+import type { ServicesCheck, UiContext } from '../ui/context.js';
 import { openBrowser } from '../ui/open-browser.js';
 import { withSecretFilter } from '../ui/secret-filter.js';
 import { serve } from '../ui/server.js';
@@ -80,6 +80,7 @@ The URL contains an access token. Any user of this machine who knows the URL can
       identify: (engine: Engine) => identifyTarget(target, engine),
       connection: () => this.sessions.connection(),
       connect: () => this.sessions.connect(),
+      checkServices: target.kind === 'ensemble' ? this.#createServicesCheck(target.cluster) : undefined,
       findDataOrigin: () => liveOrigin(managedCluster?.name, uiContext.connection, inspectorOptions),
       renderSuggestions: (commands: readonly Suggestion[]) => this.output.suggestions.render(commands),
       stopSignal: this.interruption(),
@@ -98,5 +99,12 @@ The URL contains an access token. Any user of this machine who knows the URL can
       );
     });
     return {};
+  }
+
+  #createServicesCheck(cluster: string): ServicesCheck {
+    return async (members, wrapSession, signal) => {
+      const { withServices } = await import('../cli/shared/services-status.js');
+      return withServices(members, { cluster, timeoutMs: undefined, wrapSession }, { ...this.agentHost, signal });
+    };
   }
 }

@@ -16,6 +16,7 @@ import { doctorFeed } from './feeds/doctor.js';
 import { deadlocksFeed, leadersFeed, locksFeed, sessionsFeed } from './feeds/holders.js';
 import { electionFeed, loadFeed, samplesFeed, securityFeed, statusFeed } from './feeds/overview.js';
 import { balancersFeed, deliveriesFeed, instancesFeed } from './feeds/services.js';
+import { servicesStatusFeed } from './feeds/services-status.js';
 import { historyFeed } from './feeds/history.js';
 import { nodeFeed } from './feeds/node.js';
 import { findDataFeed, findNameFeed } from './feeds/search.js';
@@ -38,6 +39,7 @@ export const FEEDS = {
   locks: locksFeed,
   leaders: leadersFeed,
   sessions: sessionsFeed,
+  servicesStatus: servicesStatusFeed,
   instances: instancesFeed,
   balancers: balancersFeed,
   deliveries: deliveriesFeed,

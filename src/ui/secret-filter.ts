@@ -121,6 +121,21 @@ function filterSession(
   return filtered;
 }
 
+/** Records whether any of its sessions has read a secret. A result that depends on one must then be redacted. */
+export class SecretReads {
+  hasOccurred = false;
+
+  constructor(private readonly options: FilterOptions) {}
+
+  /** Returns a session that reads secrets. */
+  reveal(session: ZooKeeperSession): ZooKeeperSession {
+    return filterSession(withoutFilter(session), this.options, (node) => {
+      this.hasOccurred = true;
+      return node;
+    });
+  }
+}
+
 /**
  * Calls `read` with a session that reads secrets, for results that would be wrong without them. If it has read one, its
  * result passes through `redact`.
@@ -131,13 +146,9 @@ export async function readAndRedact<Result>(
   read: (session: ZooKeeperSession) => Promise<Result>,
   redact: (result: Result) => Result,
 ): Promise<Result> {
-  const secrets = { count: 0 };
-  const countSecret = (node: NodeData): NodeData => {
-    secrets.count += 1;
-    return node;
-  };
-  const result = await read(filterSession(withoutFilter(session), options, countSecret));
-  return secrets.count > 0 ? redact(result) : result;
+  const secrets = new SecretReads(options);
+  const result = await read(secrets.reveal(session));
+  return secrets.hasOccurred ? redact(result) : result;
 }
 
 function filterConnection(connection: Connection, options: FilterOptions): Connection {

@@ -13,7 +13,7 @@ import {
   type ServiceProblem,
   type ServicesStatus,
 } from '../../services/status/index.js';
-import { formatConnectString } from '../../zookeeper/index.js';
+import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { AgentHost } from '../agent/agent-host.js';
 import { ensembleTargetWithLogin, withChroot } from '../agent/ensemble-target.js';
 import { listRegistries, type ServiceRegistry } from '../agent/service-registries.js';
@@ -27,6 +27,8 @@ import type { StatusRenderer } from '../terminal/status-screen.js';
 interface EnsembleQuery {
   readonly cluster: string;
   readonly timeoutMs: number | undefined;
+  /** Returns the session through which the check reads. */
+  readonly wrapSession?: (session: ZooKeeperSession) => ZooKeeperSession;
 }
 
 const CONNECT_TIMEOUT_MS = 5000;
@@ -100,13 +102,13 @@ async function readEnsembleServices(query: EnsembleQuery, host: AgentHost): Prom
 
 async function openChroot(
   chroot: string | null,
-  { cluster, timeoutMs = CONNECT_TIMEOUT_MS }: EnsembleQuery,
+  { cluster, timeoutMs = CONNECT_TIMEOUT_MS, wrapSession = (session) => session }: EnsembleQuery,
   host: AgentHost,
 ): Promise<Omit<OpenRegistry, 'root'>> {
   const { targets, signal } = host;
   const target = await withChroot(ensembleTargetWithLogin(cluster, host), chroot, host);
   const connect = connectStringOf(target) ?? undefined;
   const connection = await targets.connect(target, { timeoutMs });
-  const session = await connection.open({ signal });
+  const session = wrapSession(await connection.open({ signal }));
   return { session, identity: { cluster, connect }, connect: connect && formatConnectString(connect) };
 }

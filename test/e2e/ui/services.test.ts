@@ -1,9 +1,9 @@
-/** Tests that the view of services has the rows and the advice of `containers ls --all`. */
+/** Tests that the view of services agrees with `containers ls --all` and `cluster status --services`. */
 // @module-tag chromium
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { docker, IMAGE, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
-import { expectAccessible, openUi, see, showView } from '../../support/web-ui.js';
+import { cardOf, expectAccessible, openUi, see, showView } from '../../support/web-ui.js';
 import { shareWithBrowser } from '../../support/web-ui-ensemble.js';
 import { useFolder } from '../../support/worlds/backup-world.js';
 import { startZkd, zkd } from '../../support/zkd.js';
@@ -15,6 +15,52 @@ let session: ZooKeeperSession;
 
 beforeAll(async () => {
   ({ cluster, session } = await shareWithBrowser(ensembles));
+});
+
+it('the view of services links to records, and shows the status of the services without their secrets', async () => {
+  const env = { ZKD_CLUSTER: cluster.name };
+  const service = `${cluster.name}-shop`;
+  const container = `${service}-1`;
+  const run = (...args: string[]) => succeed(args, { env });
+  onTestFinished(async () => {
+    await docker('rm', '--force', '--volumes', container);
+  });
+  await docker('run', '--detach', '--name', container, '--entrypoint', 'sleep', IMAGE, '600');
+  await run('containers', 'register', container, '--service', service, '--port', '80', '--persistent');
+  await run('config', 'set', 'shop/token', 'first');
+  await run('config', 'sync', 'shop', '--service', service, '--path', '/tmp/app.env');
+  const page = await openUi(['ui'], `services?service=${service}`, env);
+  for (const title of ['Containers', 'Delivered configuration']) {
+    await cardOf(page, title).getByRole('link', { name: container, exact: true }).click();
+    await expect.poll(() => page.url()).toContain(`#/znodes?path=/docker/${service}/`);
+    await page.goBack();
+  }
+  const expectStatus = (pattern: RegExp) =>
+    expect.poll(() => cardOf(page, 'Status').innerText(), { timeout: 30_000 }).toMatch(pattern);
+  const reopen = async (): Promise<void> => {
+    await showView(page, 'sessions');
+    await see(page, /^(?![^]*Delivered configuration)/);
+    await page.goBack();
+  };
+  await expectStatus(/cluster status \S+ --services[^]*\bhealthy[^]*\t1\/1\t1\tcurrent/);
+
+  await run('config', 'set', 'shop/token', 'second');
+  await reopen();
+  await expectStatus(/unhealthy[^]*\toutdated[^]*app\.env is outdated[^]*zkd config sync --service/);
+  await expectAccessible(page);
+
+  await session.setAcl('/config/shop', parseAcl('ip:0.0.0.0/0:cdrwa'));
+  await reopen();
+  await expectStatus(/^(?![^]*app\.env)[^]*unhealthy[^]*\toutdated[^]*details are hidden/);
+
+  await succeed(['config', 'set', 'shop/token', '-'], { env, input: 'first' });
+  await reopen();
+  await expectStatus(/\bhealthy[^]*\tcurrent/);
+
+  await session.create('/docker/closed', Buffer.alloc(0), { acl: parseAcl('ip:192.0.2.1:cdrwa') });
+  onTestFinished(() => session.delete('/docker/closed'));
+  await reopen();
+  await expectStatus(/^(?![^]*healthy)[^]*unknown[^]*could not be checked/);
 });
 
 it('the view of services lists the containers without a record, and suggests an agent only if none runs', async () => {
@@ -65,4 +111,5 @@ it('the view of services says that the state of the containers is unknown withou
   const env = { DOCKER_HOST: `unix://${inFolder('missing.sock')}` };
   const page = await openUi(['ui', '--connect', cluster.connect], 'services', env);
   await see(page, 'The state of the containers is unknown');
+  expect(await cardOf(page, 'Status').count()).toBe(0);
 });

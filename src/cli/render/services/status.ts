@@ -18,7 +18,7 @@ type Location = Pick<AgentStatus, 'root' | 'chroot'>;
 const OUT_OF_SERVICE = new Set(['stopped', 'paused', 'drained', 'restarting', 'disabled']);
 
 const isDefault = ({ root, chroot }: Location): boolean => root === DEFAULT_ROOT && chroot === null;
-const formatLocation = ({ root, chroot }: Location): string => (chroot === null ? root : `${root} in ${chroot}`);
+export const formatLocation = ({ root, chroot }: Location): string => (chroot === null ? root : `${root} in ${chroot}`);
 const formatCell = (items: readonly string[], separator = ', '): string => items.join(separator) || '-';
 
 export function renderServicesStatus(status: ServicesStatus<string>, layout: TableLayout): string[] {
@@ -62,13 +62,13 @@ function renderConfig({ config }: ServiceStatus, style: Style): string {
   return config === 'current' ? config : style.bad(config);
 }
 
-function formatBalancer({ name, state, publish, up, total }: BalancerStatus): string {
+export function formatBalancer({ name, state, publish, up, total }: BalancerStatus): string {
   const address = publish ?? name;
   if (state !== 'running') return `${address}, ${state}`;
   return up === null || total === null ? `${address}, unknown` : `${address}, ${up} of ${total} up`;
 }
 
-function renderAgent(agent: AgentStatus, style: Style): string {
+export function renderAgent(agent: AgentStatus, style: Style): string {
   const label = isDefault(agent) ? 'agent' : `agent for ${formatLocation(agent)}`;
   if (agent.state === 'running') return `${label}: running`;
   if (!agent.needed) return `${label}: not needed`;

@@ -2,9 +2,10 @@
 import { shortenImage } from '../../../cli/render/common/image-column.js';
 import { linkTo, type Query } from '../address.js';
 import type { DataOf } from '../../protocol.js';
-import { useFeed } from '../live.js';
+import { useFeed, type FeedState } from '../live.js';
 import { Badge, Card, Empty, Filter, formatTime, SessionLink, Suggestions, Table, type Tone } from '../components.js';
 import type { Column } from '../table.js';
+import { StatusCard } from './services-status.js';
 
 const SERVICE_COLUMN: Column<{ readonly service: string | null }> = {
   value: ({ service }) => service,
@@ -16,7 +17,9 @@ const codeColumn = <Row,>(textOf: (row: Row) => string | null | undefined): Colu
   render: (row) => textOf(row) && <code>{textOf(row)}</code>,
 });
 
-const containerLink = (container: string) => <a href={linkTo('sessions', { container })}>{container}</a>;
+/** Links the name of a container to its record, if it has one. */
+const containerLink = (name: string, path: string | null | undefined) =>
+  path ? <a href={linkTo('znodes', { path })}>{name}</a> : name;
 
 type Instance = DataOf<'instances'>['rows'][number];
 type Balancer = DataOf<'balancers'>[number];
@@ -34,10 +37,10 @@ function toneOfBalancer({ up, total }: Balancer): Tone {
 
 const stateOfDelivery = ({ inStep }: Delivery): string => (inStep ? 'current' : 'out of date');
 
-const renderContainerCell = ({ container }: Instance) =>
+const renderContainerCell = ({ container, path }: Instance) =>
   container && (
     <>
-      {containerLink(container.name)}
+      {containerLink(container.name, path)}
       <p>
         <small title={container.image}>image {shortenImage(container.image)}</small>
       </p>
@@ -50,9 +53,13 @@ function renderNoteCell({ id, note, stale, problem }: Instance) {
   return note && <Badge tone={stale || problem ? 'bad' : 'warn'}>{note}</Badge>;
 }
 
-function ContainersCard({ service = '' }: { readonly service: string | undefined }) {
+interface InstancesProps {
+  readonly instances: FeedState<'instances'>;
+}
+
+function ContainersCard({ instances }: InstancesProps) {
   return (
-    <Card title="Containers" feed={useFeed('instances', service)}>
+    <Card title="Containers" feed={instances}>
       {({ rows, explanation, suggestions }) => (
         <>
           <Table<Instance>
@@ -126,7 +133,12 @@ function BalancersCard({ isSelected }: CardProps) {
   );
 }
 
-function DeliveriesCard({ isSelected }: CardProps) {
+function DeliveriesCard({ isSelected, instances }: CardProps & InstancesProps) {
+  const findRecord = (delivery: Delivery): Instance | undefined =>
+    instances.data?.rows.find(({ service, container }) => {
+      const isSameContainer = container?.name === delivery.container && container.host === delivery.host;
+      return isSameContainer && service === (delivery.service ?? service);
+    });
   return (
     <Card title="Delivered configuration" feed={useFeed('deliveries')}>
       {(rows) => (
@@ -147,7 +159,10 @@ function DeliveriesCard({ isSelected }: CardProps) {
                 </>
               ),
             },
-            Container: { value: ({ container }) => container, render: ({ container }) => containerLink(container) },
+            Container: {
+              value: ({ container }) => container,
+              render: (delivery) => containerLink(delivery.container, findRecord(delivery)?.path),
+            },
             File: codeColumn(({ path }) => path),
             Host: ({ host }) => host,
             Delivered: ({ appliedAt }) => appliedAt && formatTime(appliedAt),
@@ -159,13 +174,15 @@ function DeliveriesCard({ isSelected }: CardProps) {
 }
 
 export function Services({ query: { service } }: { readonly query: Query }) {
+  const instances = useFeed('instances', service);
   const isSelected: CardProps['isSelected'] = (row) => service === undefined || row.service === service;
   return (
     <>
       <Filter view="services" text={service} />
-      <ContainersCard service={service} />
+      <StatusCard service={service} />
+      <ContainersCard instances={instances} />
       <BalancersCard isSelected={isSelected} />
-      <DeliveriesCard isSelected={isSelected} />
+      <DeliveriesCard isSelected={isSelected} instances={instances} />
     </>
   );
 }
