@@ -59,7 +59,7 @@ export function suggestWayBack(earlier: Candidate, { servers, voters }: Facts): 
 /** Returns the last step, which follows when the servers have the earlier data again. */
 export function suggestStartingApplications({ visitor }: Candidate, compose: ComposeService | undefined): Suggestion {
   const pages = applicationsNamed(visitor.applications).map(({ page }) => manualPage(page));
-  const finish = `Before you start the applications, follow "Restore ZooKeeper" in ${formatList(pages)}, without its step 2`;
+  const finish = `Before you start the applications, follow "Restore ZooKeeper" in ${formatList(pages)}, but do not restore the data again`;
   return compose ? advice`${finish}. Where it starts them, run: ${composeCommand(compose, 'start')}` : finish;
 }
 
