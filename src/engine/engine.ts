@@ -141,6 +141,8 @@ export interface Engine extends ContainerCalls, ContainerIoCalls, ImageCalls, Ne
    * creates the volumes together with the container, and looks up the network only when the container starts.
    */
   createsDependenciesFirst(): Promise<boolean>;
+  /** Whether `writeFiles` reaches a tmpfs, as with podman. Docker writes underneath it, and reports no error. */
+  reachesTmpfs(): Promise<boolean>;
   /**
    * Whether a container with `dnsOptions` can still use a name server on the host's loopback address. Docker before
    * 23.0.2 sends its queries to the container's own loopback address instead.

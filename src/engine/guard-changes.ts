@@ -31,6 +31,7 @@ const READING_CALLS: ReadonlySet<PropertyKey> = new Set<keyof Engine | keyof Swa
   'listVolumes',
   'logs',
   'pullImage',
+  'reachesTmpfs',
   'readClock',
   'readEntry',
   'readFile',

@@ -238,6 +238,10 @@ export class FakeEngine implements port.Engine {
     return Promise.resolve(this.isLikePodman);
   }
 
+  reachesTmpfs(): Promise<boolean> {
+    return Promise.resolve(this.isLikePodman);
+  }
+
   get swarm(): port.SwarmCalls {
     return this;
   }

@@ -12,6 +12,7 @@ type FactCalls = Pick<
   | 'info'
   | 'identify'
   | 'createsDependenciesFirst'
+  | 'reachesTmpfs'
   | 'keepsLoopbackNameServers'
   | 'exposesLoopbackPorts'
   | 'findContainerDomain'
@@ -52,6 +53,8 @@ export function factCalls(link: DockerLink): FactCalls {
       }),
 
     createsDependenciesFirst: () => link.attempt('get its version', async (docker) => docker.isPodman),
+
+    reachesTmpfs: () => link.attempt('get its version', async (docker) => docker.isPodman),
 
     keepsLoopbackNameServers: () =>
       link.attempt('get its version', async (docker) => {

@@ -21,7 +21,7 @@ import { isGone, isRemoved, takeTurn, type Turn } from '../../serving/index.js';
 import { addDeliveredPaths, type DeliveredPaths } from './delivered-paths.js';
 import { versionOf } from './delivery-source.js';
 import { chooseNewOwnership } from './file-ownership.js';
-import { RUNTIME_MOUNT } from './missing-folders.js';
+import { requireVisible } from './missing-folders.js';
 import { replaceFiles } from './replace-files.js';
 import { findRecipient } from './recipient.js';
 
@@ -85,9 +85,7 @@ export async function compareFiles(
   container: ContainerDetails,
   { paths, content, owner, isSecret, hasApplied }: ContainerDelivery,
 ): Promise<FileComparison> {
-  const hidden = paths.find((path) => RUNTIME_MOUNT.test(path));
-  if (hidden !== undefined)
-    throw new ZkdError('failure', `the engine cannot write to the file system of ${hidden}: use another folder`);
+  for (const path of paths) await requireVisible(engine, container, path);
   const found = await Promise.all(paths.map((path) => readWithBackup(engine, container.id, path)));
   const desired = await Promise.all(
     found.map(async ({ path, backup }) =>

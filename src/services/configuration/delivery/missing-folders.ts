@@ -1,4 +1,4 @@
-/** Creates the missing folders of a delivered file as a bind mount does. It needs no program in the container. */
+/** Checks the folder of a delivered file, and creates it as a bind mount does. It needs no program in the container. */
 import { posix } from 'node:path';
 import type { ContainerDetails, Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
@@ -6,7 +6,16 @@ import { ZkdError } from '../../../errors.js';
 const NEW_FOLDER = { mode: 0o755, uid: 0, gid: 0 } as const;
 
 /** The engine writes underneath these mounts without an error, where the program cannot see the file. */
-export const RUNTIME_MOUNT = /^\/(dev|proc|sys)\//;
+const RUNTIME_MOUNT = /^\/(dev|proc|sys)\//;
+
+/** Rejects with `failure` if the program could not see a file that the engine writes to this path. */
+export async function requireVisible(engine: Engine, container: ContainerDetails, path: string): Promise<void> {
+  if (RUNTIME_MOUNT.test(path))
+    throw new ZkdError('failure', `the engine cannot write to the file system of ${path}: use another folder`);
+  if (!container.tmpfsMounts?.length || (await engine.reachesTmpfs())) return;
+  if (isHidden(container, await resolveLinks(engine, container.id, path)))
+    throw new ZkdError('failure', `the engine cannot write ${path} in a tmpfs: use another folder, or a volume`);
+}
 
 /**
  * Creates a folder and its parents, unless they exist. If a symbolic link leads nowhere, its target is created. Rejects

@@ -76,4 +76,12 @@ for (const kind of ['Docker', 'podman'])
       await expect(deliver('/tmp/secrets/file')).rejects.toThrow('in a tmpfs');
       await expect(deliver('/etc/tmp/secrets/file')).rejects.toThrow('in a tmpfs');
     });
+
+    it('is not needed for a file directly in a tmpfs, which only podman can write', async () => {
+      await create({ tmpfs: { '/tmp': '' } });
+      await engine.startContainer(id);
+      await deliver('/opt/file');
+      const outcome = await deliver('/tmp/file').then(() => shell('cat /tmp/file'), String);
+      expect(outcome).toContain(kind === 'podman' ? 'new\n' : 'cannot write /tmp/file in a tmpfs');
+    });
   });
