@@ -1,6 +1,7 @@
 /** The restore of a deleted tree in the web UI, on an in-memory ZooKeeper with a transaction log. */
 import { randomUUID } from 'node:crypto';
 import { expect, it } from 'vitest';
+import type { ZkdError } from '../../../src/errors.js';
 import type { Suggestion } from '../../../src/runtime/text/suggestion.js';
 import type { AppliedChange } from '../../../src/ui/changes/plan.js';
 import type { UiContext } from '../../../src/ui/context.js';
@@ -42,4 +43,17 @@ it.each([
   const { problem, summary } = await restore(tree, '/app/log');
   expect([problem?.code, tree.has(child)]).toEqual([code, true]);
   expect(summary ?? problem?.message).toContain('Restored 2 znodes');
+});
+
+it('a restore from logs with a gap suggests the complete command with --accept-data-loss', async () => {
+  const tree = createTree('/app/a/b');
+  tree.remove('/app/a/b');
+  tree.zxid += 1n;
+  tree.remove('/app/a');
+  const { code, suggestions } = (await restore(tree, '/app/a').catch((error: unknown) => error)) as ZkdError;
+  expect(code).toBe('refused');
+  const command = suggestions.map(String).find((text) => text.startsWith('zkd znode restore ')) ?? '';
+  expect(command).toMatch(/ --accept-data-loss$/);
+  await tree.restore(`${command.replace('zkd znode restore ', '')} --yes`);
+  expect(tree.has('/app/a')).toBe(true);
 });
