@@ -27,7 +27,7 @@ export const idOfChange = ({ zxid, index }: PastChange): string => `${formatHex(
 export const showAcl = (acl: readonly AclEntry[]): string[] => hideHashes(acl).map(formatAclEntry);
 
 /** Returns whether a past value was a secret, or may have been one. */
-export function rateSecrecy({ acls }: PastValue): 'secret' | 'unverified' | 'public' {
+export function rateSecrecy({ acls }: Pick<PastValue, 'acls'>): 'secret' | 'unverified' | 'public' {
   if (isSecretUnder(acls.filter((acl) => acl !== undefined))) return 'secret';
   return isSecretUnder(acls) ? 'unverified' : 'public';
 }

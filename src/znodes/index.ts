@@ -48,7 +48,7 @@ export { removeMatches, removeTree } from './tree/remove-tree.js';
 export { planTreeAcl, reservedAclCommands, type AclGroup, type TreeAclPlan } from './tree/plan-tree-acl.js';
 export { planNodeAcl } from './tree/plan-node-acl.js';
 export type { CheckedPlan, ExposureCause, Risk } from './tree/risk.js';
-export { isSecret, isSecretUnder, readAclsToRoot } from './tree/secrecy.js';
+export { isClosed, isSecret, isSecretUnder, readAclsToRoot } from './tree/secrecy.js';
 export { setTreeAcl } from './tree/set-tree-acl.js';
 export { viewTree, type TreeView, type TreeViewNode } from './tree/tree-view.js';
 export { countDescendants, countUsage, measureUsage, type Usage, type UsageEntry } from './tree/usage.js';

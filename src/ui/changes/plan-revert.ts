@@ -3,7 +3,7 @@ import { checkRestorable, VersionReader, type PastChange, type PastValue } from 
 import { ZkdError } from '../../errors.js';
 import { MIB } from '../../runtime/bytes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { ApplicationCheck, ApplicationUndo, checkSameNode, isSecret, type Risk } from '../../znodes/index.js';
+import { ApplicationCheck, ApplicationUndo, checkSameNode, isClosed, isSecret, type Risk } from '../../znodes/index.js';
 import type { AclEntry } from '../../zookeeper/index.js';
 import { withDataFiles } from '../data-files.js';
 import { idOfChange, rateSecrecy, showData, showValue, type ShownValue } from '../past-changes.js';
@@ -31,10 +31,13 @@ async function findChange(path: string, id: string, { ui, session, signal, warn 
  * history has no snapshot, so unlike `znode restore`, it may not know the ACLs of that time.
  */
 async function findValueRisks(path: string, value: PastValue, context: PlanContext): Promise<Risk[]> {
-  const secrecy = rateSecrecy(value);
+  if (await isClosed(context.session, path)) return [];
+  // A closed parent suffices only for a value that was merely hidden, because ZooKeeper does not inherit ACLs.
+  const isHiddenByParent = await isSecret(context.session, path);
+  const secrecy = rateSecrecy({ acls: isHiddenByParent ? value.ownAcls : value.acls });
   // With --show-secrets, the user sees the value in the preview, and can decide what zkd cannot.
   const isHarmless = secrecy === 'public' || (secrecy === 'unverified' && context.ui.showsSecrets);
-  if (isHarmless || (await isSecret(context.session, path))) return [];
+  if (isHarmless) return [];
   return [{ kind: 'exposure', path, cause: secrecy === 'secret' ? 'was-closed' : 'may-have-been-closed' }];
 }
 

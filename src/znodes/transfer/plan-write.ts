@@ -63,12 +63,14 @@ export async function planTreeWrite(
   let matchingAcls = new MatchingAcls(request.scratch);
   const findExposure = async (): Promise<Risk[]> => {
     if (!source.origin) return [];
-    if (isSecretUnder(parents.map(({ acl }) => acl)) || (await hasClosedAncestor(session, path))) return [];
+    const isTargetHidden = isSecretUnder(parents.map(({ acl }) => acl)) || (await hasClosedAncestor(session, path));
+    // The znodes that this creates have their own ACLs, and no other znode is written.
+    if (isTargetHidden && mode === 'create' && !ignoreAcl) return [];
     const { root } = source.origin;
     const isSecret = await source.origin.isSecret();
     matchingAcls = new MatchingAcls(request.scratch);
     const onAcl = matchingAcls.add.bind(matchingAcls);
-    const query = { mode, ephemerals, signal, ignoreAcl, root, isSecret, onAcl };
+    const query = { mode, ephemerals, signal, ignoreAcl, root, isSecret, isTargetHidden, onAcl };
     return findWriteExposure(source.readRecords(), target, query);
   };
   async function* readRecords(): AsyncGenerator<PlannedRecord, void, undefined> {

@@ -3,7 +3,7 @@ import { isWorldReadable, type AclEntry, type ZooKeeperSession } from '../../zoo
 import { findLockOut, type Risk } from '../tree/risk.js';
 import { hasClosedAncestor, isClosed, isSecretUnder } from '../tree/secrecy.js';
 import { absolutePath, isWithin } from '../tree/tree-path.js';
-import type { PastTree } from './compare-past.js';
+import type { ComparedNode, PastTree } from './compare-past.js';
 import type { Difference } from './diff.js';
 import { pairByPath } from './pair-by-path.js';
 import type { MissingParent } from './parents.js';
@@ -12,6 +12,8 @@ interface Restore {
   readonly root: string;
   readonly past: PastTree;
   readonly parents: readonly MissingParent[];
+  /** The paths of the znodes for which {@link leavesOwnAcl} is true. */
+  readonly unprotectedPaths: ReadonlySet<string>;
   readonly readChanges: () => AsyncGenerator<Difference, void, undefined>;
 }
 
@@ -32,15 +34,24 @@ const getsPastAcl = ({ change }: BranchNode): boolean =>
 const getsPastData = ({ change }: BranchNode): boolean =>
   change !== undefined && (change.kind === 'missing' || change.fields.includes('data'));
 
+/** Whether data that its own ACL has protected is written to a znode that keeps an open ACL. */
+export function leavesOwnAcl({ past, current, difference }: ComparedNode): boolean {
+  if (!difference?.fields.includes('data') || difference.fields.includes('acl')) return false;
+  return isSecretUnder([past?.acl ?? undefined]) && !isSecretUnder([current?.acl ?? undefined]);
+}
+
 /** Returns the first exposure and the first lock-out. */
 export async function findRestoreRisks(session: ZooKeeperSession, restore: Restore): Promise<Risk[]> {
-  const { root, parents } = restore;
-  const staysSecret = isSecretUnder(parents.map(({ acl }) => acl)) || (await hasClosedAncestor(session, root));
+  const { root, parents, unprotectedPaths } = restore;
+  const isRootHidden = isSecretUnder(parents.map(({ acl }) => acl)) || (await hasClosedAncestor(session, root));
   let exposure: Risk | undefined;
   let lockOut: Risk | undefined;
   for await (const { node, branch } of readWrittenNodes(session, restore)) {
     if (node.change?.kind === 'changed' && getsPastAcl(node)) lockOut ??= findLockOut(node.acl)[0];
-    if (!staysSecret) exposure ??= await findExposure(session, node, branch);
+    if (!isRootHidden) exposure ??= await findUnhiddenData(session, node, branch);
+    // ZooKeeper does not inherit ACLs, so a closed parent does not replace a znode's own ACL.
+    if (unprotectedPaths.has(node.path)) exposure ??= { kind: 'exposure', path: node.path, cause: 'was-closed' };
+    exposure ??= await findOpenedAcl(session, node);
   }
   return [lockOut, exposure].filter((risk) => risk !== undefined);
 }
@@ -67,18 +78,20 @@ async function* readWrittenNodes(
   }
 }
 
-async function findExposure(
+async function findUnhiddenData(
   session: ZooKeeperSession,
   node: BranchNode,
   branch: readonly BranchNode[],
 ): Promise<Risk | undefined> {
-  const { path } = node;
   const restoresSecret = node.wasSecret && getsPastData(node);
-  const mayOpen = node.change?.kind === 'changed' && getsPastAcl(node);
-  if (!restoresSecret && !mayOpen) return undefined;
-  if (await willBeSecret(session, branch)) return undefined;
-  if (restoresSecret) return { kind: 'exposure', path, cause: 'was-closed' };
-  return (await isClosed(session, path)) ? { kind: 'exposure', path, cause: 'earlier-acl' } : undefined;
+  if (!restoresSecret || (await willBeSecret(session, branch))) return undefined;
+  return { kind: 'exposure', path: node.path, cause: 'was-closed' };
+}
+
+async function findOpenedAcl(session: ZooKeeperSession, node: BranchNode): Promise<Risk | undefined> {
+  const getsOpenAcl = node.change?.kind === 'changed' && getsPastAcl(node) && isWorldReadable(node.acl);
+  if (!getsOpenAcl || !(await isClosed(session, node.path))) return undefined;
+  return { kind: 'exposure', path: node.path, cause: 'earlier-acl' };
 }
 
 async function willBeSecret(session: ZooKeeperSession, branch: readonly BranchNode[]): Promise<boolean> {

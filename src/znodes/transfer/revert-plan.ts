@@ -20,7 +20,7 @@ import { KnownAncestors } from './known-ancestors.js';
 import { pairByPath } from './pair-by-path.js';
 import { findMissingParents, type MissingParent, type ParentAcl } from './parents.js';
 import type { TreeRecord } from './record-format.js';
-import { findRestoreRisks } from './restore-risks.js';
+import { findRestoreRisks, leavesOwnAcl } from './restore-risks.js';
 import { VersionPlan, type ResetVersions } from './version-plan.js';
 import { previewVersions, raiseVersions, type VersionReport } from './versions.js';
 import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
@@ -108,11 +108,13 @@ export async function planWrites(
   const applications = new ApplicationCheck(session);
   const undo = new ApplicationUndo(session, past);
   const versions = new VersionPlan(undo);
+  const unprotectedPaths = new Set<string>();
   let nodes = 0;
   for await (const node of compare((path, kinds) => undo.addRestored(path, kinds))) {
     if (node.difference?.kind === 'missing') checkDepth(node.path, session.chroot);
     plan.add(node);
     versions.add(node);
+    if (leavesOwnAcl(node)) unprotectedPaths.add(node.path);
     noteUndo(undo, node, prune);
     // Deleted znodes come back as their application last saw them, but it would carry out a request again.
     if (mode === 'overwrite' || isDeleteRequest(absolutePath(session.chroot ?? '/', node.path)))
@@ -136,7 +138,8 @@ export async function planWrites(
   const findRisks = async (): Promise<Risk[]> => {
     const dangers = [...(await undo.findLosses()), ...(await applications.findRisks('application-setback'))];
     if (plan.writeCount === 0) return dangers;
-    const risks = [...dangers, ...(await findRestoreRisks(session, { root, past, parents, readChanges }))];
+    const restore = { root, past, parents, unprotectedPaths, readChanges };
+    const risks = [...dangers, ...(await findRestoreRisks(session, restore))];
     const { count, highest } = versions.reset;
     return highest ? [...risks, { kind: 'reset-versions', count, ...highest }] : risks;
   };

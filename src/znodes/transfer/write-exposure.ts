@@ -1,4 +1,9 @@
-/** Finds out whether an import or a copy makes secret data readable by everyone. It changes nothing. */
+/**
+ * Finds out whether an import or a copy makes secret data readable by everyone. It changes nothing.
+ *
+ * ZooKeeper does not inherit ACLs. A closed parent in the target therefore suffices only for data that is merely hidden
+ * by a parent, and never replaces a znode's own ACL.
+ */
 import { hasReason } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import { isWorldReadable, unlessMissing, type NodeAcl } from '../../zookeeper/index.js';
@@ -12,8 +17,10 @@ import type { WriteTreeOptions } from './write-tree-options.js';
 export interface ExposureQuery extends Pick<WriteTreeOptions, 'mode' | 'ephemerals' | 'signal'> {
   /** The path of the tree in the source. */
   readonly root: string;
-  /** Whether an ACL above the records protects them. */
+  /** Whether an ACL above the records hides them in the source. */
   readonly isSecret: boolean;
+  /** Whether an ACL above the target will hide them there. */
+  readonly isTargetHidden: boolean;
   readonly ignoreAcl: boolean;
   /** Receives the ACLs that were read in the target, in the order of their records. */
   readonly onAcl: (record: TreeRecord, found: NodeAcl) => void;
@@ -25,7 +32,7 @@ type TargetState = 'missing' | 'open' | 'closed';
 interface BranchNode {
   readonly record: TreeRecord;
   readonly parent: BranchNode | undefined;
-  /** Whether its own ACL or that of another record protects it in the source. */
+  /** Whether its own ACL or that of another record makes it secret in the source. */
   readonly isClosedInTree: boolean;
   state?: Promise<TargetState>;
   willBeSecret?: Promise<boolean>;
@@ -33,7 +40,7 @@ interface BranchNode {
   isChecked?: boolean;
 }
 
-/** Returns the first exposure. The caller has checked that no znode above the target protects it. */
+/** Returns the first exposure. */
 export async function findWriteExposure(
   records: AsyncIterable<TreeRecord>,
   target: TreeLocation,
@@ -89,11 +96,12 @@ class ExposureCheck {
   }
 
   async findRisks(node: BranchNode): Promise<Risk[]> {
-    if (await this.#willBeSecret(node)) return [];
-    const state = await this.#stateOf(node);
     const path = this.#targetPathOf(node);
-    if (state === 'closed') return [{ kind: 'exposure', path, cause: 'open-in-source', isTreeWrite: true }];
-    if (!this.#hasSecret(node) || !(await this.#getsData(node, state))) return [];
+    if (this.#replacesAcls && (await this.#stateOf(node)) === 'closed')
+      return [{ kind: 'exposure', path, cause: 'open-in-source', isTreeWrite: true }];
+    if (!this.#hasSecret(node)) return [];
+    const staysSecret = isClosedInSource(node.record) ? this.#willBeClosed(node) : this.#willBeSecret(node);
+    if ((await staysSecret) || !(await this.#getsData(node))) return [];
     if (this.query.ignoreAcl) return [{ kind: 'ignored-acl', path }];
     const cause = node.isClosedInTree ? 'closed-in-source' : 'leaves-parent';
     return [{ kind: 'exposure', path: absolutePath(this.query.root, node.record.path), cause, isTreeWrite: true }];
@@ -135,13 +143,18 @@ class ExposureCheck {
   }
 
   async #predictSecrecy(node: BranchNode): Promise<boolean> {
-    if (node.parent && (await this.#willBeSecret(node.parent))) return true;
+    const isBelowSecret = node.parent ? await this.#willBeSecret(node.parent) : this.query.isTargetHidden;
+    return isBelowSecret || this.#willBeClosed(node);
+  }
+
+  /** Whether the znode's own ACL will be closed after the write. */
+  async #willBeClosed(node: BranchNode): Promise<boolean> {
     const state = await this.#stateOf(node);
     return state === 'missing' || this.#replacesAcls ? this.#hasClosedAcl(node.record) : state === 'closed';
   }
 
-  async #getsData(node: BranchNode, state: TargetState): Promise<boolean> {
-    if (state === 'missing') return true;
+  async #getsData(node: BranchNode): Promise<boolean> {
+    if ((await this.#stateOf(node)) === 'missing') return true;
     if (this.query.mode === 'create') return false;
     const current = await unlessMissing(this.target.session.get(this.#targetPathOf(node)));
     return current === undefined || node.record.data?.equals(current.data) !== true;

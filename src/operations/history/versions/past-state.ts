@@ -15,7 +15,10 @@ export interface Field<Content> {
   content: Content | undefined;
 }
 
-export type AclField = Field<readonly AclEntry[]>;
+export interface AclField extends Field<readonly AclEntry[]> {
+  /** Whether it is the ACL of an ancestor, and not that of the znode itself. */
+  readonly isOfAncestor?: boolean;
+}
 
 /** Data that a znode has had. */
 export class PastValue implements Field<Buffer> {
@@ -33,6 +36,11 @@ export class PastValue implements Field<Buffer> {
   /** The ACLs of the znode and its ancestors while it had this value, and when it was deleted. */
   get acls(): (readonly AclEntry[] | undefined)[] {
     return [...this.#acls, ...this.finalAcls].map(({ content }) => content);
+  }
+
+  /** Like {@link acls}, but without those of the ancestors. */
+  get ownAcls(): (readonly AclEntry[] | undefined)[] {
+    return [...this.#acls, ...this.finalAcls].filter(({ isOfAncestor }) => !isOfAncestor).map(({ content }) => content);
   }
 
   addAcl(acl: AclField): void {
@@ -70,7 +78,7 @@ export class PastState {
       current !== null && isWithin(chroot, current);
       current = parentPath(current)
     )
-      this.#acls.set(current, { content: undefined });
+      this.#acls.set(current, { content: undefined, isOfAncestor: current !== path });
     this.#value = this.#createValue(undefined);
     this.#initial = { acls: new Map(this.#acls), value: this.#value };
   }
@@ -125,7 +133,7 @@ export class PastState {
 
   #setAcl({ path, acl }: LoggedChange & { type: 'created' | 'acl' }, zxid: bigint) {
     const before = this.#acls.get(path);
-    const after = { content: toAcl(acl) };
+    const after = { content: toAcl(acl), isOfAncestor: path !== this.path };
     if (before && before === this.#initial.acls.get(path)) this.#replacedAt.set(before, zxid);
     this.#acls.set(path, after);
     this.#value.addAcl(after);

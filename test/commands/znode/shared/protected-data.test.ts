@@ -197,3 +197,43 @@ describe('hidden data', () => {
     expect(listPaths()).not.toContain('/app');
   });
 });
+
+describe('below a restricted parent, a znode with its own closed ACL', () => {
+  const KEY = '/app/vault/team/key';
+  beforeEach(() => session.setAcl(KEY, CLOSED));
+
+  it.each([
+    `cp /public/a ${KEY} --mode overwrite`,
+    `import FILE:/public/a ${KEY} --mode overwrite`,
+    'cp /draft /app --mode overwrite',
+  ])('is not opened by "%s"', async (line) => {
+    world.znodes.put('/draft/vault/team/key', { data: '/public/a' });
+    await session.setAcl('/draft/vault', CLOSED);
+    const runWith = await prepare(line);
+    const { exitCode, stderr } = await runWith();
+    expect([exitCode, world.znodes.text(KEY), await aclOf(KEY)], stderr).toEqual([12, KEY, CLOSED]);
+    expect(await runWith('--ignore-acl')).toMatchObject({ exitCode: 0 });
+    expect([world.znodes.text(KEY), await aclOf(KEY)]).toEqual(['/public/a', CLOSED]);
+  });
+
+  it.each([
+    `cp ${KEY} /app/vault/copy --ignore-acl`,
+    `cp ${KEY} /app/vault/key --ignore-acl --mode overwrite`,
+    `import FILE:${KEY} /app/vault/copy --ignore-acl`,
+  ])('gets a warning if "%s" writes its data to an open znode', async (line) => {
+    expect(listWarnings((await run(line)).stderr)).toEqual([expect.stringContaining('everyone can read')]);
+  });
+
+  it.each([
+    'cp /app/vault/team /app/vault/copy',
+    `cp ${KEY} /app/vault/key --mode overwrite`,
+    `cp /public/a ${KEY} --mode overwrite --ignore-acl`,
+    'cp /public/a /app/vault/key --mode overwrite',
+    'cp /app/vault/key /app/vault/copy --ignore-acl',
+    'import FILE:/app/vault/team --mode overwrite',
+    'mv /app/vault/team /app/vault/moved',
+  ])('is no obstacle to "%s"', async (line) => {
+    const { exitCode, stderr } = await run(line);
+    expect([exitCode, listWarnings(stderr)]).toEqual([0, []]);
+  });
+});

@@ -134,6 +134,13 @@ const belowEphemeral = (change: Change): Case => ({
   commandFails: 'conflict',
 });
 
+/** Closes the vault and overwrites its key. Returns the revert of that write. */
+async function overwriteKeyInVault(tree: LoggedTree): Promise<Change> {
+  await closeVault(tree);
+  tree.put('/app/vault/key', 'public');
+  return revert('/app/vault/key', tree.lastZxid);
+}
+
 const CASES: Readonly<Record<string, Case>> = {
   'a delete of a tree': harmless(() => remove('/app')),
   'a delete of the root': refused(remove('/'), /root of the tree/),
@@ -256,6 +263,22 @@ const CASES: Readonly<Record<string, Case>> = {
     return revert('/app/vault/key', zxid);
   }),
   'a revert to an open ACL': exposing(async (tree) => revert('/app/vault', await closeVault(tree))),
+  'a revert to an open ACL below a closed parent': exposing(async (tree) => {
+    await closeVault(tree);
+    tree.timeMs += 3_600_000;
+    return revert('/app/vault/key', await setAcl(tree, '/app/vault/key', CLOSED));
+  }),
+  'a revert to data that had its own closed ACL, below a closed parent': exposing(async (tree) => {
+    await setAcl(tree, '/app/vault/key', CLOSED);
+    const change = await overwriteKeyInVault(tree);
+    await setAcl(tree, '/app/vault/key', OPEN);
+    return change;
+  }),
+  'a revert of a znode that is still closed, below a closed parent': harmless(async (tree) => {
+    await setAcl(tree, '/app/vault/key', CLOSED);
+    return overwriteKeyInVault(tree);
+  }),
+  'a revert of an open znode below a closed parent': harmless(overwriteKeyInVault),
   'a revert to the ACL of one user': warned(async (tree) => {
     await closeVault(tree);
     tree.timeMs += 3_600_000;
