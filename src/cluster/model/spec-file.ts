@@ -134,7 +134,7 @@ function composeFileError(source: string): ZkdError {
     'it is a compose file; --file takes the settings of one ensemble, such as "size: 3"',
   ]).with({
     suggestions: [
-      advice`To give a compose project an ensemble (see ${manualPage('compose.md')}): ${cmd`zkd cluster up --alias zookeeper`}`,
+      advice`To give a compose project an ensemble, add x-zkd.cluster (see ${manualPage('compose.md')}), and run: ${cmd`zkd compose up`}`,
       advice`To check the ZooKeeper that compose runs: ${cmd`zkd cluster status --connect HOST:PORT`}`,
     ],
   });

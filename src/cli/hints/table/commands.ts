@@ -241,7 +241,7 @@ export const USE_AUTH = 'set ZKD_AUTH=digest:USER:PASSWORD, or use --auth-file P
 export const UPLOAD_FOLDER = 'To upload a folder: zkd znode import FOLDER PATH';
 export const DOWNLOAD_FOLDER = 'To download a tree as a folder: zkd znode export PATH --dir FOLDER';
 export const SHELL = "Open ZooKeeper's own zkCli.sh in a member: zkd cluster shell";
-const COMPOSE = `To give a compose project an ensemble (see ${manualPage('compose.md')}): zkd cluster up --alias zookeeper`;
+const COMPOSE = `To deploy a compose project (see ${manualPage('compose.md')}): zkd compose up`;
 const ZNODE_SHELL = 'For a prompt that accepts the commands of zkCli.sh: zkd znode shell';
 const ADD_REMOTE = 'To give a ZooKeeper a name: zkd remote add NAME --connect HOST:PORT';
 const RUN_SERVICE = 'zkd containers run IMAGE';
@@ -260,7 +260,7 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
   ),
   topLevel('context contexts profile use', ADD_REMOTE, 'To use it: zkd znode ls / --cluster NAME'),
   hintsFor('remote')('use switch select', 'Pass --cluster NAME to each command, or set ZKD_CLUSTER=NAME'),
-  topLevel('compose docker-compose', COMPOSE),
+  topLevel('docker-compose', COMPOSE),
 
   // zkCli.sh
   zkCli('ls2', 'zkd znode ls PATH'),

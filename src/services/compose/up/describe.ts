@@ -10,7 +10,7 @@ export const isJob = (service: ProjectService): service is Job => service.lock !
 
 export function describeJob({ name, lock }: Job): ServiceChange {
   const plan = [`run ${name} under the lock ${lock}`];
-  return { service: name, action: 'run', reason: 'it runs at every up', interrupted: false, plan };
+  return { service: name, action: 'run', reason: 'it has a lock', interrupted: false, plan };
 }
 
 export function describeDelivery(paths: readonly string[]): Steps | undefined {
