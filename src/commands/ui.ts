@@ -9,7 +9,7 @@ import { withoutVariable } from '../cli/flags/common/without-variable.js';
 import { identifyTarget } from '../cli/target/find-ensemble.js';
 import { liveOrigin } from '../cli/target/live-origin.js';
 import { findManagedEnsemble } from '../cli/target/managed-ensemble.js';
-import { discoveredRouteOf, type Target } from '../cli/target/target.js';
+import { discoveredRouteOf, type EnsembleTarget, type Target } from '../cli/target/target.js';
 import type { Engine } from '../engine/index.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ExitCodeName } from '../exit-codes.js';
@@ -80,7 +80,7 @@ The URL contains an access token. Any user of this machine who knows the URL can
       identify: (engine: Engine) => identifyTarget(target, engine),
       connection: () => this.sessions.connection(),
       connect: () => this.sessions.connect(),
-      checkServices: target.kind === 'ensemble' ? this.#createServicesCheck(target.cluster) : undefined,
+      checkServices: target.kind === 'ensemble' ? this.#createServicesCheck(target) : undefined,
       findDataOrigin: () => liveOrigin(managedCluster?.name, uiContext.connection, inspectorOptions),
       renderSuggestions: (commands: readonly Suggestion[]) => this.output.suggestions.render(commands),
       stopSignal: this.interruption(),
@@ -101,10 +101,11 @@ The URL contains an access token. Any user of this machine who knows the URL can
     return {};
   }
 
-  #createServicesCheck(cluster: string): ServicesCheck {
+  #createServicesCheck(target: EnsembleTarget): ServicesCheck {
     return async (members, wrapSession, signal) => {
       const { withServices } = await import('../cli/shared/services-status.js');
-      return withServices(members, { cluster, timeoutMs: undefined, wrapSession }, { ...this.agentHost, signal });
+      const query = { cluster: target.cluster, target, timeoutMs: undefined, wrapSession };
+      return withServices(members, query, { ...this.agentHost, signal });
     };
   }
 }

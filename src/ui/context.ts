@@ -13,7 +13,7 @@ export type ServicesCheck = (
   members: StatusResult,
   wrapSession: (session: ZooKeeperSession) => ZooKeeperSession,
   signal: AbortSignal,
-) => Promise<ServicesStatus<string>>;
+) => Promise<StatusResult & ServicesStatus<string>>;
 
 export interface UiContext {
   /** The ensemble's name, the remote's name, or the connection string. */

@@ -95,7 +95,8 @@ export async function hidesData(session: ZooKeeperSession, path: string): Promis
 
 const withoutData = (node: NodeData): NodeData => ({ ...node, data: Buffer.alloc(0) });
 
-function filterSession(
+/** Returns a session that hides secrets. */
+export function filterSession(
   session: ZooKeeperSession,
   { showsSecrets }: FilterOptions,
   replaceSecret = withoutData,

@@ -21,12 +21,14 @@ import type { Output } from '../output/output.js';
 import { renderStatus } from '../render/cluster/cluster.js';
 import { renderServicesStatus } from '../render/services/status.js';
 import { findEnsembleAgents } from '../target/ensemble-agents.js';
-import { connectStringOf, type Target } from '../target/target.js';
+import { connectStringOf, type EnsembleTarget, type Target } from '../target/target.js';
 import type { StatusRenderer } from '../terminal/status-screen.js';
 
 interface EnsembleQuery {
   readonly cluster: string;
   readonly timeoutMs: number | undefined;
+  /** The ensemble with the command's own credentials and TLS files. By default, the variables give the login. */
+  readonly target?: EnsembleTarget;
   /** Returns the session through which the check reads. */
   readonly wrapSession?: (session: ZooKeeperSession) => ZooKeeperSession;
 }
@@ -102,11 +104,12 @@ async function readEnsembleServices(query: EnsembleQuery, host: AgentHost): Prom
 
 async function openChroot(
   chroot: string | null,
-  { cluster, timeoutMs = CONNECT_TIMEOUT_MS, wrapSession = (session) => session }: EnsembleQuery,
+  query: EnsembleQuery,
   host: AgentHost,
 ): Promise<Omit<OpenRegistry, 'root'>> {
+  const { cluster, timeoutMs = CONNECT_TIMEOUT_MS, wrapSession = (session) => session } = query;
   const { targets, signal } = host;
-  const target = await withChroot(ensembleTargetWithLogin(cluster, host), chroot, host);
+  const target = await withChroot(query.target ?? ensembleTargetWithLogin(cluster, host), chroot, host);
   const connect = connectStringOf(target) ?? undefined;
   const connection = await targets.connect(target, { timeoutMs });
   const session = wrapSession(await connection.open({ signal }));

@@ -1,32 +1,37 @@
 /** The feed for the summary of `cluster status --services`. */
+import { isDeepStrictEqual } from 'node:util';
 import { formatBalancer, formatLocation, renderAgent } from '../../cli/render/services/status.js';
 import { PLAIN_STYLE } from '../../cli/terminal/style.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { ServiceProblem, ServicesStatus, ServiceStatus } from '../../services/status/index.js';
-import { SecretReads } from '../secret-filter.js';
+import type { ServicesCheck } from '../context.js';
+import { filterSession, SecretReads } from '../secret-filter.js';
 import { pollOnStatusChange, type FeedContext } from './feed.js';
 
 /** Each check opens a session, inspects the running containers, and queries the balancers. */
 const INTERVAL_MS = 15_000;
 
-const PROBLEM_SUMMARIES: Readonly<Record<ServiceProblem['kind'], string>> = {
-  agent: 'The agent has a problem',
-  replica: 'A replica has a problem',
-  service: 'No replica is ready',
-  config: 'A delivered file is outdated',
-  balancer: 'A load balancer has a problem',
-  unknown: 'Something could not be checked',
-};
+type Problem = ServiceProblem<string>;
 
-/** Keeps only the kind and the service of a problem, because its texts may quote the data of a znode. */
-function redactProblem({ kind, service }: ServiceProblem<string>): ServiceProblem<string> {
-  const message = service === null ? PROBLEM_SUMMARIES[kind] : `${service}: ${PROBLEM_SUMMARIES[kind]}`;
-  return {
-    kind,
-    service,
-    message,
-    fix: 'The details are hidden, because they may contain secrets. Run the command above.',
-  };
+function redactProblem({ kind, service }: Problem): Problem {
+  const subject = service === null ? 'a problem' : `a problem of ${service}`;
+  const message = `The details of ${subject} are hidden, because they may contain secrets`;
+  return { kind, service, message, fix: 'Run the command above.' };
+}
+
+/** Keeps the texts of a problem only if a check that cannot read secrets gives the same ones. */
+async function redactProblems(
+  problems: readonly Problem[],
+  checkWithoutSecrets: () => Promise<ServicesStatus<string>>,
+) {
+  if (problems.length === 0) return problems;
+  const harmless = await checkWithoutSecrets().then(
+    (status) => status.problems,
+    ignoreError('The details of all problems are hidden', { fallback: [] }),
+  );
+  const isHarmless = (problem: Problem): boolean => harmless.some((other) => isDeepStrictEqual(other, problem));
+  return problems.map((problem) => (isHarmless(problem) ? problem : redactProblem(problem)));
 }
 
 /** Leaves out the names and images of the replicas, which may come from hidden records. */
@@ -44,12 +49,20 @@ function summarizeService(service: ServiceStatus) {
   };
 }
 
-function summarize({ services, agents, problems }: ServicesStatus<string>, hasReadSecret: boolean) {
+async function readSummary(checkServices: ServicesCheck, context: FeedContext) {
+  const { monitor, signal } = context;
+  const members = await monitor.status.read(signal);
+  // Without its secrets, a current file would count as outdated, and a valid record as damaged.
+  const secrets = new SecretReads(context);
+  const status = await checkServices(members, (session) => secrets.reveal(session), signal);
+  const checkWithoutSecrets = () => checkServices(members, (session) => filterSession(session, context), signal);
   return {
     time: new Date().toISOString(),
-    services: (services ?? []).map(summarizeService),
-    agents: (agents ?? []).map((agent) => renderAgent(agent, PLAIN_STYLE)),
-    problems: hasReadSecret ? problems.map(redactProblem) : problems,
+    healthy: status.healthy,
+    areMembersHealthy: members.healthy,
+    services: (status.services ?? []).map(summarizeService),
+    agents: (status.agents ?? []).map((agent) => renderAgent(agent, PLAIN_STYLE)),
+    problems: secrets.hasOccurred ? await redactProblems(status.problems, checkWithoutSecrets) : status.problems,
   };
 }
 
@@ -57,18 +70,11 @@ function summarize({ services, agents, problems }: ServicesStatus<string>, hasRe
 export const servicesStatusFeed = {
   command: () => cmd`zkd cluster status --services`,
   async *follow(_: string, context: FeedContext) {
-    const { checkServices, monitor, signal } = context;
+    const { checkServices } = context;
     if (!checkServices) {
       yield null;
       return;
     }
-    const read = async () => {
-      // Without its secrets, a current file would count as outdated, and a valid record as damaged.
-      const secrets = new SecretReads(context);
-      const members = await monitor.status.read(signal);
-      const status = await checkServices(members, (session) => secrets.reveal(session), signal);
-      return summarize(status, secrets.hasOccurred);
-    };
-    yield* pollOnStatusChange(read, { ...context, intervalMs: INTERVAL_MS });
+    yield* pollOnStatusChange(() => readSummary(checkServices, context), { ...context, intervalMs: INTERVAL_MS });
   },
 };

@@ -27,6 +27,11 @@ export const Badge = ({ tone = 'plain', children }: WithChildren & { readonly to
   <span class={`badge ${tone}`}>{children}</span>
 );
 
+export function HealthBadge({ isHealthy }: { readonly isHealthy: boolean | undefined }) {
+  if (isHealthy === undefined) return <Badge>unknown</Badge>;
+  return isHealthy ? <Badge tone="good">healthy</Badge> : <Badge tone="bad">unhealthy</Badge>;
+}
+
 const COPY_SYMBOLS = { ready: '$', copied: '✓', failed: 'The browser did not allow copying:' } as const;
 
 export function Command({ text }: { readonly text: string }) {

@@ -3,7 +3,7 @@ import { render } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { linkTo, useAddress } from './address.js';
 import { currentDataOf, stayConnected, useFeed, useConnection } from './live.js';
-import { Alert, Badge, Empty } from './components.js';
+import { Alert, Badge, Empty, HealthBadge } from './components.js';
 import { ErrorBoundary } from './error-boundary.js';
 import { ignoreRepeatedInput } from './repeated-input.js';
 import { keepFocus } from './keep-focus.js';
@@ -38,11 +38,6 @@ function ThemeButton() {
       ◐
     </button>
   );
-}
-
-function HealthBadge({ isHealthy }: { readonly isHealthy: boolean | undefined }) {
-  if (isHealthy === undefined) return <Badge>unknown</Badge>;
-  return isHealthy ? <Badge tone="good">healthy</Badge> : <Badge tone="bad">unhealthy</Badge>;
 }
 
 /** Explains what the browser has kept from working. */

@@ -4,7 +4,7 @@ import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { createZnode, docker, succeed, up, useEnsembles } from '../../support/scenario.js';
 import { runPlainServers } from '../../support/scenarios/plain-servers.js';
-import { expectAccessible, openUi, press, pressInDialog, see, showView } from '../../support/web-ui.js';
+import { cardOf, expectAccessible, openUi, press, pressInDialog, see, showView } from '../../support/web-ui.js';
 import { connectForTest } from '../../support/web-ui-ensemble.js';
 import { useFolder } from '../../support/worlds/backup-world.js';
 import { zkd } from '../../support/zkd.js';
@@ -34,6 +34,9 @@ it('applies a preview that is older than the leader of three members, and follow
   await see(page, 'Copied to /source-copy: 1 znode');
   await session.sync('/');
   expect(String((await session.get('/source-copy')).data)).toBe('before');
+  await showView(page, 'services');
+  await see(page, 'Checked at');
+  expect(await cardOf(page, 'Status').innerText()).toMatch(/unhealthy\s+Checked at[^]*The members/);
 });
 
 it('lists the users of a secure ensemble, and edits a znode over TLS', async () => {

@@ -1,6 +1,8 @@
 /** Tests that the view of services agrees with `containers ls --all` and `cluster status --services`. */
 // @module-tag chromium
+import { writeFile } from 'node:fs/promises';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { createNode } from '../../../src/znodes/index.js';
 import { parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { docker, IMAGE, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { cardOf, expectAccessible, openUi, see, showView } from '../../support/web-ui.js';
@@ -14,7 +16,7 @@ let cluster: Cluster;
 let session: ZooKeeperSession;
 
 beforeAll(async () => {
-  ({ cluster, session } = await shareWithBrowser(ensembles));
+  ({ cluster, session } = await shareWithBrowser(ensembles, { credential: 'reader:password' }));
 });
 
 it('the view of services links to records, and shows the status of the services without their secrets', async () => {
@@ -25,7 +27,8 @@ it('the view of services links to records, and shows the status of the services 
   onTestFinished(async () => {
     await docker('rm', '--force', '--volumes', container);
   });
-  await docker('run', '--detach', '--name', container, '--entrypoint', 'sleep', IMAGE, '600');
+  const healthCheck = ['--health-cmd', 'test ! -e /tmp/bad', '--health-interval', '1s', '--health-retries', '1'];
+  await docker('run', '--detach', '--name', container, ...healthCheck, '--entrypoint', 'sleep', IMAGE, '600');
   await run('containers', 'register', container, '--service', service, '--port', '80', '--persistent');
   await run('config', 'set', 'shop/token', 'first');
   await run('config', 'sync', 'shop', '--service', service, '--path', '/tmp/app.env');
@@ -50,17 +53,30 @@ it('the view of services links to records, and shows the status of the services 
   await expectAccessible(page);
 
   await session.setAcl('/config/shop', parseAcl('ip:0.0.0.0/0:cdrwa'));
-  await reopen();
-  await expectStatus(/^(?![^]*app\.env)[^]*unhealthy[^]*\toutdated[^]*details are hidden/);
-
   await succeed(['config', 'set', 'shop/token', '-'], { env, input: 'first' });
   await reopen();
   await expectStatus(/\bhealthy[^]*\tcurrent/);
 
-  await session.create('/docker/closed', Buffer.alloc(0), { acl: parseAcl('ip:192.0.2.1:cdrwa') });
-  onTestFinished(() => session.delete('/docker/closed'));
-  await reopen();
-  await expectStatus(/^(?![^]*healthy)[^]*unknown[^]*could not be checked/);
+  // The command reports the problem of a container only for the first of its services.
+  await docker('exec', container, 'touch', '/tmp/bad');
+  await run('containers', 'register', container, '--service', `${service}-stats`, '--port', '81', '--persistent');
+  await expect.poll(() => docker('inspect', '--format', '{{.State.Health.Status}}', container)).toBe('unhealthy');
+  await showView(page, 'sessions');
+  await see(page, /^(?![^]*Delivered configuration)/);
+  await showView(page, `services?service=${service}-stats`);
+  await expectStatus(/unhealthy\s+Checked at[^]*-stats\t[^]*\t0\/1\t[^]*zkd containers restart/);
+});
+
+it('the status of the services is checked with the credentials of the web UI', async () => {
+  const acls = { '/docker/own': 'auth::cdrwa', '/docker/closed': 'ip:192.0.2.1:cdrwa' };
+  for (const [path, acl] of Object.entries(acls)) {
+    await createNode(session, { path, data: Buffer.alloc(0), acl: parseAcl(acl), parents: true });
+    onTestFinished(() => session.delete(path));
+  }
+  await writeFile(inFolder('auth'), 'digest:reader:password\n', { mode: 0o600 });
+  const page = await openUi(['ui', '--cluster', cluster.name, '--auth-file', inFolder('auth')], 'services');
+  await see(page, /unhealthy\s+Checked at[^]*"\/docker\/closed" could not be checked/);
+  expect(await cardOf(page, 'Status').innerText()).not.toContain('/docker/own');
 });
 
 it('the view of services lists the containers without a record, and suggests an agent only if none runs', async () => {

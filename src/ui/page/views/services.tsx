@@ -179,7 +179,7 @@ export function Services({ query: { service } }: { readonly query: Query }) {
   return (
     <>
       <Filter view="services" text={service} />
-      <StatusCard service={service} />
+      <StatusCard />
       <ContainersCard instances={instances} />
       <BalancersCard isSelected={isSelected} />
       <DeliveriesCard isSelected={isSelected} instances={instances} />
