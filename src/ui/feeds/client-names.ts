@@ -13,9 +13,11 @@ import type { FeedContext } from './feed.js';
 const MIN_PAUSE_MS = 5000;
 /** A slow lookup is followed by a pause of this many times its duration. */
 const PAUSE_FACTOR = 20;
+/** A connected client can describe itself at any time, so known sessions are looked up after this many pauses. */
+const PAUSES_PER_REFRESH = 3;
 
 /** Returns the owners by session. It returns none for a large tree, in which that could take long or block a server. */
-async function readOwners({ openLookup, signal }: FeedContext): Promise<ReadonlyMap<string, Owner>> {
+export async function readOwners({ openLookup, signal }: FeedContext): Promise<ReadonlyMap<string, Owner>> {
   const lookup = await openLookup();
   const znodes = await countServerZnodes(lookup, signal);
   if (znodes === null || canDumpBeSlow(znodes)) return new Map();
@@ -25,12 +27,19 @@ async function readOwners({ openLookup, signal }: FeedContext): Promise<Readonly
 
 export class ClientNames {
   #owners: ReadonlyMap<string, Owner> = new Map();
-  #dueAtMs = 0;
+  #updatedAtMs = -Infinity;
+  #pauseMs = MIN_PAUSE_MS;
 
-  async addTo(sessions: readonly SessionLoad[], context: FeedContext): Promise<SessionLoad[]> {
-    const hasNewConnection = sessions.some((session) => this.#findOwner(session) === undefined);
-    if (hasNewConnection && performance.now() >= this.#dueAtMs) await this.#update(context);
+  constructor(private readonly lookUp: () => Promise<ReadonlyMap<string, Owner>>) {}
+
+  async addTo(sessions: readonly SessionLoad[]): Promise<SessionLoad[]> {
+    if (sessions.some((session) => this.#isDue(session))) await this.#update();
     return sessions.map((session) => ({ ...session, owner: this.#findOwner(session) ?? session.owner }));
+  }
+
+  #isDue(session: SessionLoad): boolean {
+    const pauses = this.#findOwner(session) === undefined ? 1 : PAUSES_PER_REFRESH;
+    return performance.now() >= this.#updatedAtMs + pauses * this.#pauseMs;
   }
 
   #findOwner({ id, address }: SessionLoad): Owner | undefined {
@@ -38,12 +47,12 @@ export class ClientNames {
     return owner?.address === address ? owner : undefined;
   }
 
-  async #update(context: FeedContext): Promise<void> {
+  async #update(): Promise<void> {
     const startedAtMs = performance.now();
-    this.#owners = await readOwners(context).catch(
+    this.#owners = await this.lookUp().catch(
       ignoreError('The load is shown with the owners of the addresses', { fallback: this.#owners }),
     );
-    const durationMs = performance.now() - startedAtMs;
-    this.#dueAtMs = performance.now() + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * durationMs);
+    this.#updatedAtMs = performance.now();
+    this.#pauseMs = Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (this.#updatedAtMs - startedAtMs));
   }
 }

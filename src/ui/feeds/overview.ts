@@ -1,7 +1,7 @@
 /** The feeds for the status, the load, the security and the last election. */
 import { listUsers, traceEnsemble, withRenderedSuggestions } from '../../cluster/index.js';
 import type { TraceEvent } from '../../servers/server-log/index.js';
-import { ClientNames } from './client-names.js';
+import { ClientNames, readOwners } from './client-names.js';
 import { pollOnStatusChange, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { UiContext } from '../context.js';
@@ -29,11 +29,11 @@ export const loadFeed = {
   command: () => cmd`zkd cluster top`,
   async *follow(_: string, context: FeedContext) {
     const { monitor, signal, listOwnSessions } = context;
-    const names = new ClientNames();
+    const names = new ClientNames(() => readOwners(context));
     for await (const { sessions, paths, notes } of monitor.load.follow(signal)) {
       const ownIds = await listOwnSessions();
       const busiest = sessions?.filter(({ id }) => !ownIds.includes(id)).slice(0, MAX_BUSIEST);
-      yield { sessions: busiest && (await names.addTo(busiest, context)), paths: paths?.slice(0, MAX_BUSIEST), notes };
+      yield { sessions: busiest && (await names.addTo(busiest)), paths: paths?.slice(0, MAX_BUSIEST), notes };
     }
   },
 };
