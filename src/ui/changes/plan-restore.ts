@@ -10,7 +10,7 @@ import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { invalidValue } from '../../errors.js';
 import { absolutePath } from '../../znodes/index.js';
 import { describeFiles } from '../data-files.js';
-import { linesOfWrite } from './lines.js';
+import { linesOfUndo } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
 import { explainOverride, USE_COMMAND } from './risks.js';
 import { concludeWrite, rehearsePlan, warnOfFollowUps, writePlan } from './write-plan.js';
@@ -19,11 +19,11 @@ const UNCLEAR_START = 'The start of this deletion is unclear, and the plan uses 
 
 /** Counts as the outcome does: a znode that exists again is not restored, even if its counter or version is raised. */
 function describeCounts(plan: UndoPlan): Pick<Plan, 'summary' | 'count' | 'lineCount'> {
-  const lineCount = plan.changeCount + plan.parents.length;
-  const restoredCount = lineCount - plan.blockedCount;
-  if (lineCount > 0) {
-    const part = plan.blockedCount > 0 ? `${restoredCount.toLocaleString('en')} of ` : '';
-    return { summary: `Restore ${part}${formatNodeCount(lineCount)}`, count: restoredCount, lineCount };
+  const plannedCount = plan.changeCount + plan.parents.length;
+  const lineCount = plannedCount - plan.blockedCount;
+  if (plannedCount > 0) {
+    const part = plan.blockedCount > 0 ? `${lineCount.toLocaleString('en')} of ` : '';
+    return { summary: `Restore ${part}${formatNodeCount(plannedCount)}`, count: lineCount, lineCount };
   }
   const count = plan.countLowCounters('written') + plan.lowVersionCount;
   const remainder = count > 0 ? ', but a sequence counter or a version is too low' : '';
@@ -63,7 +63,7 @@ export async function planRestore(path: string, id: string, context: PlanContext
   const raised = [...describeRaisedVersions(versions, 'Will raise'), ...raisedCounters];
   return {
     ...describeCounts(plan),
-    lines: linesOfWrite(plan),
+    lines: linesOfUndo(plan),
     notes: [
       'Ephemeral znodes, times and most versions do not come back.',
       ...[...describeExceptions(plan), ...raised].map((note) => `${note}.`),

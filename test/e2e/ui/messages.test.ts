@@ -47,9 +47,19 @@ describe('the undo of a deletion', () => {
     await see(page, 'Restored 2 znodes');
   });
 
+  it('lists only the znodes that it can restore', async () => {
+    await put('/m/a/x');
+    const ephemeral = { path: '/m/a', data: Buffer.alloc(0), mode: 'ephemeral', parents: true } as const;
+    const page = await previewUndo('/m', () => createNode(session, ephemeral));
+    expect(await page.innerText('dialog [role=status]')).toBe('Restore 2 of 3 znodes');
+    expect(await page.locator('.plan li').allInnerTexts()).toEqual(CHILDREN.map((name) => `+ /m/${name}`));
+  });
+
   it('does not promise the children of a root that is ephemeral now', async () => {
     const page = await previewUndo('/e', () => session.create('/e', Buffer.alloc(0), { mode: 'ephemeral' }));
     expect(await page.innerText('dialog [role=status]')).toBe('Restore 0 of 2 znodes');
+    expect(await page.locator('.plan li').allInnerTexts()).toEqual([]);
+    expect((await page.innerText('dialog')).match(/is ephemeral now/g)).toHaveLength(1);
     expect(await page.getByRole('button', { name: 'Restore', exact: true }).count()).toBe(0);
   });
 });

@@ -98,8 +98,12 @@ export function listUndoWarnings(plan: UndoPlan, restore: RestoreArguments): Und
     .filter((one) => one !== undefined);
 }
 
-function warnAboutRecreated({ later }: UndoPlan, { fileFlags }: RestoreArguments): UndoWarning | undefined {
-  const { recreated, recreatedCount } = later;
+function warnAboutRecreated(plan: UndoPlan, { fileFlags }: RestoreArguments): UndoWarning | undefined {
+  const { later, closedParents } = plan;
+  // The warning about closed parents already says that these are ephemeral.
+  const mentioned = closedParents.slice(0, MAX_LISTED).filter(({ reason }) => reason === 'ephemeral');
+  const recreated = later.recreated.filter(({ path }) => !mentioned.some((parent) => parent.path === path));
+  const recreatedCount = later.recreatedCount - (later.recreated.length - recreated.length);
   if (recreatedCount === 0) return undefined;
   const describe = ({ path, fields, deletedAt }: RecreatedNode): Suggestion => {
     if (fields.length === 0) return `  ${path} cannot be read, so it may differ`;
