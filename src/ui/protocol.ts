@@ -51,6 +51,8 @@ export type DataOf<Name extends FeedName> =
 
 export interface Greeting {
   readonly tab: string;
+  /** Differs for each start of `zkd ui`, which may have another ensemble, or hide other data. */
+  readonly run: string;
   readonly name: string;
   /** The flags that select this ensemble in a command, with a leading space. */
   readonly target: string;

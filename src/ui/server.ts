@@ -33,6 +33,7 @@ interface ServeOptions {
  */
 const ALLOWED_HOST = /^(127\.0\.0\.1|localhost)(:\d+)?$/;
 const MAX_FEEDS = 500;
+const RUN_ID = randomUUID();
 const STATIC_FILES = new Map([
   ['/', { file: 'index.html', type: 'text/html' }],
   ['/page.mjs', { file: 'page.mjs', type: 'text/javascript' }],
@@ -204,5 +205,5 @@ function greetingOf(tab: string, context: UiContext): Greeting {
   // To get the flags that select this ensemble, render an arbitrary command and remove the command's name.
   const sampleCommand = renderSuggestions([cmd`zkd doctor`]).join();
   const target = sampleCommand.replace('zkd doctor', '');
-  return { tab, name, target, isManaged: managedCluster !== undefined, mayWrite, isProtected };
+  return { tab, run: RUN_ID, name, target, isManaged: managedCluster !== undefined, mayWrite, isProtected };
 }

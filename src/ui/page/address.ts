@@ -5,7 +5,6 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { confirmLeaving } from './unsaved.js';
 import { readStored, writeStored } from './storage.js';
-import { useRedraw } from './use-redraw.js';
 
 export type Query = Readonly<Record<string, string | undefined>>;
 type LinkTarget = Parameters<typeof linkTo>;
@@ -14,9 +13,20 @@ type LinkTarget = Parameters<typeof linkTo>;
 const readPosition = (): number | undefined => (history.state as { position?: number } | null)?.position;
 
 const listeners = new Set<(hash: string) => void>();
+const newEntryListeners = new Set<(position: number) => void>();
 let accepted = { hash: '', position: readPosition() ?? 0 };
-/** What `useEntryState` remembers for each position in the history. */
-const entryStates: (Map<string, unknown> | undefined)[] = [];
+
+/** Returns the entry of the history that is shown. */
+export const readEntry = (): Readonly<typeof accepted> => accepted;
+
+/** Calls `listener` whenever a new entry replaces those at and after its position. */
+export function onNewEntry(listener: (position: number) => void): void {
+  newEntryListeners.add(listener);
+}
+
+function announceNewEntry(position: number): void {
+  for (const listener of newEntryListeners) listener(position);
+}
 
 export function linkTo(view: string, query: Readonly<Record<string, string>> = {}): string {
   const search = new URLSearchParams(query).toString().replaceAll('%2F', '/');
@@ -37,7 +47,7 @@ export function goTo(...target: LinkTarget): boolean {
   if (!confirmLeaving()) return false;
   const position = accepted.position + 1;
   history.pushState({ position }, '', hash);
-  entryStates.splice(position);
+  announceNewEntry(position);
   accept(hash, position);
   return true;
 }
@@ -68,7 +78,7 @@ function onHistoryMove(): void {
   // A link to the current address replaces its entry. Every other new entry follows the accepted one.
   const newPosition = location.hash === accepted.hash ? accepted.position : accepted.position + 1;
   const position = readPosition() ?? newPosition;
-  if (readPosition() === undefined && position !== accepted.position) entryStates.splice(position);
+  if (readPosition() === undefined && position !== accepted.position) announceNewEntry(position);
   // The URL of a restarted zkd only renews the token, so that an open form can still be saved.
   const hash = takeToken(accepted.hash);
   if (hash === accepted.hash || confirmLeaving()) {
@@ -90,17 +100,4 @@ export function useAddress(): { readonly view: string; readonly query: Query } {
   }, []);
   const [, view = '', search] = /^#\/(\w+)\??(.*)/.exec(hash) ?? [];
   return { view, query: Object.fromEntries(new URLSearchParams(search)) };
-}
-
-/** Works like `useState`, but the value belongs to an entry of the history: a link resets it, and Back restores it. */
-export function useEntryState<Value>(name: string, initial: Value): [Value, (value: Value) => void] {
-  const redraw = useRedraw();
-  const key = `${accepted.hash} ${name}`;
-  const states = entryStates[accepted.position] ?? new Map<string, unknown>();
-  entryStates[accepted.position] = states;
-  const setValue = (value: Value): void => {
-    states.set(key, value);
-    redraw();
-  };
-  return [states.has(key) ? (states.get(key) as Value) : initial, setValue];
 }

@@ -1,7 +1,7 @@
 /** The table of all views. It sorts, filters, and limits the number of rendered rows. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { useEntryState } from './address.js';
+import { useEntryState } from './entry-state.js';
 import { filterRows, sortRows, type CellValue } from './table-rows.js';
 
 /** A shorter table can be read at a glance, so it has no filter. */
@@ -13,13 +13,14 @@ const ITEMS_PER_STEP = 200;
 export function useTruncatedList<Item>(
   items: readonly Item[],
   initialLimit: number,
+  describeHidden = (count: number): string => `${count.toLocaleString('en')} more`,
 ): [readonly Item[], ComponentChildren] {
   const [added, setAdded] = useState(0);
   const visible = items.slice(0, initialLimit + added);
   const hiddenCount = items.length - visible.length;
   const moreButton = items.length > initialLimit && (
     <button type="button" class="more" onClick={() => setAdded(hiddenCount > 0 ? added + ITEMS_PER_STEP : 0)}>
-      {hiddenCount > 0 ? `${hiddenCount.toLocaleString('en')} more` : 'Show fewer'}
+      {hiddenCount > 0 ? describeHidden(hiddenCount) : 'Show fewer'}
     </button>
   );
   return [visible, moreButton];

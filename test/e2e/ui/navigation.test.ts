@@ -1,13 +1,25 @@
 /** Tests what the web UI keeps when the user follows a link or goes back: searches, filters and the focus. */
 // @module-tag chromium
+import { once } from 'node:events';
 import type { Locator, Page } from 'playwright-core';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createNode, removeTree } from '../../../src/znodes/index.js';
 import { OPEN_ACL, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { curator } from '../../support/contender-names.js';
 import { useEnsembles, type Cluster } from '../../support/scenario.js';
-import { cardOf, expectAccessible, openUi, press, see, showView } from '../../support/web-ui.js';
+import {
+  cardOf,
+  expectAccessible,
+  load,
+  openTab,
+  openUi,
+  press,
+  see,
+  showView,
+  startUi,
+} from '../../support/web-ui.js';
 import { connectForTest, shareWithBrowser } from '../../support/web-ui-ensemble.js';
+import { startZkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 let cluster: Cluster;
@@ -50,7 +62,7 @@ it('"Show all" clears the filter of a table, and Back restores it', async () => 
   await expect.poll(() => filter.inputValue()).toBe(first.id);
 });
 
-it('Back shows the searches of a large tree with their filter and order, and does not repeat them', async () => {
+it('only Back and Forward restore the searches of a large tree, and only until zkd restarts', async () => {
   await session.create('/large', Buffer.alloc(0));
   onTestFinished(async () => {
     await removeTree(session, '/large');
@@ -61,12 +73,17 @@ it('Back shows the searches of a large tree with their filter and order, and doe
     await session.transact(paths.map((path) => ({ kind: 'create', path, data: Buffer.alloc(0), acl: OPEN_ACL })));
   }
   const [holder] = await Promise.all([contend('/kept/nightly'), contend('/kept/weekly')]);
-  const page = await open('overview');
+  const first = startZkd(['ui', '--cluster', cluster.name]);
+  onTestFinished(() => void first.kill('SIGINT'));
+  const url = new URL(String(await once(first.stdout, 'data')));
+  const page = await openTab();
+  await load(page, url.href);
   await press(page, 'Search now');
   await see(page, /not live[^]*zkd checked 2 locks/);
   await page.getByRole('link', { name: '2 locks' }).click();
   const locks = cardOf(page, 'Locks');
   await locks.getByRole('button', { name: 'Search now' }).press('Enter');
+  await see(page, /not live[^]*\/kept\/nightly/);
   await locks.getByLabel('Filter rows').fill('nightly');
   await press(page, 'Lock');
   await contend('/kept/later');
@@ -82,6 +99,20 @@ it('Back shows the searches of a large tree with their filter and order, and doe
   await locks.getByRole('button', { name: 'Search again' }).press('Enter');
   await see(page, '1 of 3 rows match');
   await expectFocus(locks);
+
+  const deadlocks = cardOf(page, 'Deadlocks');
+  await page.getByRole('link', { name: 'Overview' }).click();
+  await deadlocks.getByRole('button').filter({ hasText: 'Search' }).waitFor();
+  expect(await deadlocks.innerText()).toContain('not searched');
+  await page.goBack();
+  await see(page, '1 of 3 rows match');
+  first.kill('SIGINT');
+  await first;
+  await page.goto((await startUi(['ui', '--cluster', cluster.name, '--port', url.port])).href);
+  await expect.poll(() => locks.innerText(), { timeout: 15_000 }).toContain('not searched');
+  await page.goBack();
+  await page.goBack();
+  await expect.poll(() => deadlocks.innerText(), { timeout: 15_000 }).toContain('not searched');
 });
 
 describe('Enter keeps the focus', () => {

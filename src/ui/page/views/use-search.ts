@@ -1,8 +1,8 @@
-/** Keeps the searches that the user has requested, so that a return to their view does not read a large tree again. */
+/** Keeps the searches of each entry in the history, so that Back and Forward do not read a large tree again. */
 import { useMemo } from 'preact/hooks';
 import type { DataOf, FeedName } from '../../protocol.js';
-import { currentDataOf, useFeeds, type FeedState } from '../live.js';
-import { useRedraw } from '../use-redraw.js';
+import { useEntryState } from '../entry-state.js';
+import { currentDataOf, useConnection, useFeeds, type FeedState } from '../live.js';
 
 export interface SearchState<Name extends FeedName> {
   readonly feed: FeedState<Name>;
@@ -17,26 +17,24 @@ interface SearchRules<Name extends FeedName> {
   readonly hasEnded: (data: DataOf<Name>) => boolean;
 }
 
-const requestCounts = new Map<string, number>();
-const results = new Map<string, unknown>();
+interface KeptSearch<Name extends FeedName> {
+  readonly requestCount: number;
+  result?: FeedState<Name> | undefined;
+}
 
-/** Subscribes to a search, unless an earlier visit has left its result. */
+/** Subscribes to a search, unless an earlier visit of this entry has left its result. */
 export function useSearch<Name extends FeedName>(
   name: Name,
   { argumentOf, hasEnded }: SearchRules<Name>,
 ): SearchState<Name> {
-  const redraw = useRedraw();
-  const key = `${name} ${argumentOf(0)}`;
-  const requestCount = requestCounts.get(key) ?? 0;
-  const argument = argumentOf(requestCount);
-  const kept = useMemo(() => results.get(key) as FeedState<Name> | undefined, [key, requestCount]);
-  const current = useFeeds(name, kept ? [] : [argument]).get(argument);
+  const { greeting } = useConnection();
+  const key = `search ${greeting?.run} ${name} ${argumentOf(0)}`;
+  const [search, setSearch] = useEntryState<KeptSearch<Name>>(key, { requestCount: 0 });
+  const argument = argumentOf(search.requestCount);
+  // A result that arrives during this visit does not end the subscription, because the feed may still withdraw it.
+  const restored = useMemo(() => search.result, [search]);
+  const current = useFeeds(name, restored ? [] : [argument]).get(argument);
   const data = currentDataOf(current);
-  if (data !== undefined && hasEnded(data)) results.set(key, current);
-  const request = (): void => {
-    requestCounts.set(key, requestCount + 1);
-    results.delete(key);
-    redraw();
-  };
-  return { feed: kept ?? current, request };
+  if (!restored && data !== undefined) search.result = hasEnded(data) ? current : undefined;
+  return { feed: restored ?? current, request: () => setSearch({ requestCount: search.requestCount + 1 }) };
 }
