@@ -26,14 +26,29 @@ beforeAll(async () => {
 it('the view of sessions shows all locks and leaderships of a session first, with the names of Leaders', async () => {
   const client = await connectForTest(cluster);
   for (let number = 0; number < 26; number += 1) await own(client, `/members/${number}`);
-  for (let number = 0; number < 6; number += 1) await own(client, `/tables/${number}/${curator.write(0)}`);
+  for (let number = 0; number < 4; number += 1) await own(client, `/tables/${number}/${curator.write(0)}`);
+  // A mutex of Curator stores the address of its host.
+  await own(client, `/tables/4/${curator.mutex(0)}`, '192.0.2.7');
+  await own(client, `/tables/5/${curator.mutex(0)}`);
   await own(client, `/scheduler/${kazoo.lock(0)}`, 'scheduler-1');
   const page = await open(`sessions?id=${client.id}`);
   await see(page, /(holds|leads)\s+\//);
   await expect
     .poll(() => page.innerText('td[data-title=Holds]'))
-    .toMatch(/^leads or holds\s+\/scheduler “scheduler-1”\s+(holds\s+\/tables\/\d\s+){6}26 more$/);
+    .toMatch(/^leads or holds\s+\/scheduler “scheduler-1”\s+(holds\s+\/tables\/\d.*\s+){6}26 more$/);
   await expectAccessible(page);
+});
+
+it('the view of sessions limits the locks of one session', async () => {
+  const owner = { certainty: 'exact', address: '10.0.0.1:1', declared: null };
+  const paths = Array.from({ length: 130 }, (_, id) => `/locks/${id}/node`);
+  const locks = paths.map((node) => ({ path: '/locks', holders: [{ node, owner, data: null }], waiters: [] }));
+  const page = await openWithUpdates(cluster.name, 'sessions', [
+    { key: 'locks /', data: { state: 'found', found: { locks } } },
+    { key: 'sessions ', data: [{ id: '0x1', owner, paths: ['/member', ...paths] }] },
+  ]);
+  await see(page, /holds\s+\/locks/);
+  expect(await page.innerText('td[data-title=Holds]')).toMatch(/^(holds\s+\/locks\s+){100}30 more locks\s*1 more$/);
 });
 
 it('the view of sessions shows the holders of locks first, however many sessions there are', async () => {

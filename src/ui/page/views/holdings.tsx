@@ -1,11 +1,14 @@
 /** The ephemeral znodes of a session, with their roles in locks and elections. */
 import { urlDecodePath } from '../../../runtime/text/url-decode.js';
 import type { Contender, ElectionState, LockState } from '../../../services/recipes/index.js';
+import { contenderName } from '../../../services/recipes/inspect/contender.js';
 import { linkTo } from '../address.js';
 import { Badge, PathLink, useTruncatedList, type Tone } from '../components.js';
-import { quoteName } from './locks.js';
+import { quoteName } from './contender-name.js';
 
 const INITIAL_ZNODES = 5;
+const INITIAL_CONTENDERS = 100;
+const IP_ADDRESS = /^(\d+(\.\d+){3}|([\da-f]*:){2,7}[\da-f]*(%\S+)?)$/;
 
 interface Role {
   readonly label: string;
@@ -32,6 +35,16 @@ export interface Holding {
   readonly name: string;
 }
 
+/**
+ * Whether the holder of a lock may be a leader. Every mutex of Curator or Go looks like an election, so its holder
+ * needs a name. The IP address that Curator stores by default does not count as one.
+ */
+function mayLead({ recipe, leader }: ElectionState): boolean {
+  if (recipe !== 'curator-selector' && recipe !== 'go-zookeeper-lock') return true;
+  const name = leader && contenderName(leader);
+  return name !== null && !IP_ADDRESS.test(name);
+}
+
 /** Returns what each contender holds or waits for, by the path of its znode. */
 export function indexContenders(
   locks: readonly LockState[],
@@ -44,7 +57,7 @@ export function indexContenders(
     if (leader) add(leader, ROLES.leader, path);
     for (const candidate of candidates) add(candidate, ROLES.candidate, path);
   }
-  const leaders = new Set(elections.map(({ leader }) => leader?.node));
+  const leaders = new Set(elections.filter(mayLead).map(({ leader }) => leader?.node));
   for (const { path, holders, waiters } of locks) {
     for (const holder of holders) add(holder, leaders.has(holder.node) ? ROLES.holderOrLeader : ROLES.holder, path);
     for (const waiter of waiters) add(waiter, ROLES.waiter, path);
@@ -78,15 +91,22 @@ const renderHolding = ({ role, path, name }: Holding) => (
   </p>
 );
 
-/** Shows all locks and elections. Only other znodes can be left out. */
+const describeHiddenLocks = (count: number): string =>
+  `${count.toLocaleString('en')} more ${count === 1 ? 'lock' : 'locks'}`;
+
+/** Shows the locks and elections first, and with a much higher limit than other znodes. */
 export function Holdings({ holdings }: { readonly holdings: readonly Holding[] }) {
-  const contenderCount = holdings.filter(({ role }) => role !== ROLES.znode).length;
-  const [visible, moreButton] = useTruncatedList(holdings, Math.max(INITIAL_ZNODES, contenderCount));
+  const contenders = holdings.filter(({ role }) => role !== ROLES.znode);
+  const znodes = holdings.filter(({ role }) => role === ROLES.znode);
+  const [visibleContenders, moreContenders] = useTruncatedList(contenders, INITIAL_CONTENDERS, describeHiddenLocks);
+  const [visibleZnodes, moreZnodes] = useTruncatedList(znodes, Math.max(0, INITIAL_ZNODES - contenders.length));
   if (holdings.length === 0) return <span class="faint">nothing</span>;
   return (
     <>
-      {visible.map(renderHolding)}
-      {moreButton}
+      {visibleContenders.map(renderHolding)}
+      {moreContenders && <p>{moreContenders}</p>}
+      {visibleZnodes.map(renderHolding)}
+      {moreZnodes}
     </>
   );
 }

@@ -1,11 +1,6 @@
 /** The view of locks and elections: their holders, their queues, and the wait graph. */
 import type { Contender, ElectionState, LockState } from '../../../services/recipes/index.js';
-import {
-  contenderName,
-  hasUnknownCandidates,
-  hasUnknownWaiters,
-  shortenName,
-} from '../../../services/recipes/inspect/contender.js';
+import { contenderName, hasUnknownCandidates, hasUnknownWaiters } from '../../../services/recipes/inspect/contender.js';
 import { describeOwner } from '../../../cli/render/sessions/owner.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { linkTo, type Query } from '../address.js';
@@ -21,13 +16,9 @@ import {
   useTruncatedList,
 } from '../components.js';
 import type { Column } from '../table.js';
+import { quoteName } from './contender-name.js';
 import { foundIn, SearchOutcome, useTreeSearch } from './tree-search.js';
 import { WaitsCard } from './waits-card.js';
-
-export function quoteName(contender: Pick<Contender, 'data' | 'owner'>): string {
-  const name = contenderName(contender);
-  return name === null ? '' : ` “${shortenName(name)}”`;
-}
 
 function Queue({ contenders, holds = false }: { readonly contenders: readonly Contender[]; readonly holds?: boolean }) {
   const [visible, moreButton] = useTruncatedList(contenders, 5);
