@@ -17,7 +17,7 @@ type Problem = ServiceProblem<string>;
 function redactProblem({ kind, service }: Problem): Problem {
   const subject = service === null ? 'a problem' : `a problem of ${service}`;
   const message = `The details of ${subject} are hidden, because they may contain secrets`;
-  return { kind, service, message, fix: 'Run the command above.' };
+  return { kind, service, message, fix: 'Run the command above, with your login in ZKD_AUTH or ZKD_AUTH_FILE.' };
 }
 
 /** Keeps the texts of a problem only if a check that cannot read secrets gives the same ones. */

@@ -20,6 +20,9 @@ it('the status of the services hides only the problems that depend on a secret',
   const feed = servicesStatusFeed.follow('', context as unknown as FeedContext);
   const { value } = await feed.next();
   await feed.return();
-  expect(value?.problems).toMatchObject([crash, { kind: 'config', fix: 'Run the command above.' }]);
+  expect(value?.problems).toMatchObject([
+    crash,
+    { kind: 'config', fix: 'Run the command above, with your login in ZKD_AUTH or ZKD_AUTH_FILE.' },
+  ]);
   expect(JSON.stringify(value)).not.toContain('s3cr3t');
 });

@@ -18,7 +18,7 @@ import {
   type TargetRecord,
 } from './delivery-records.js';
 import { findOwnerOfCopy } from './file-ownership.js';
-import { createMissingFolders } from './missing-folders.js';
+import { createMissingFolders, requireVisible } from './missing-folders.js';
 import { inheritDeliveries, readStoredDeliveries } from './stored-deliveries.js';
 
 type ContainerRef = Pick<ContainerSummary, 'id' | 'name' | 'state' | 'labels' | 'networks'>;
@@ -69,7 +69,7 @@ export async function copyDeliveredFiles(
   context: HandOverContext,
   identity: EngineIdentity,
   template: Template,
-  to: ContainerRef,
+  to: ContainerDetails,
 ): Promise<void> {
   const { engine, session } = context;
   const from = template.container;
@@ -82,6 +82,7 @@ export async function copyDeliveredFiles(
   // Since it was inspected, the new container has been connected to all networks of the old one.
   await inheritDeliveries(engine, { ...to, networks: from.networks }, [...stored.values()]);
   for (const [path, { containerId, delivery, record }] of sources) {
+    await requireVisible(engine, to, path);
     const keepsOwner = stored.get(path)?.owner.uid !== undefined;
     if (!(await copyFile(engine, containerId, to.id, { path, keepsOwner }))) continue;
     await addDeliveredPaths(engine, to.id, [path], delivery);

@@ -13,7 +13,9 @@ export async function requireVisible(engine: Engine, container: ContainerDetails
   if (RUNTIME_MOUNT.test(path))
     throw new ZkdError('failure', `the engine cannot write to the file system of ${path}: use another folder`);
   if (!container.tmpfsMounts?.length || (await engine.reachesTmpfs())) return;
-  if (isHidden(container, await resolveLinks(engine, container.id, path)))
+  // A delivery replaces a link with the file's name, so only the links in its folder count.
+  const folder = await resolveLinks(engine, container.id, posix.dirname(path));
+  if (await isHidden(engine, container, posix.join(folder, posix.basename(path))))
     throw new ZkdError('failure', `the engine cannot write ${path} in a tmpfs: use another folder, or a volume`);
 }
 
@@ -25,7 +27,7 @@ export async function createMissingFolders(engine: Engine, containerId: string, 
   if (folder === '/' || (await exists(engine, containerId, await followLink(engine, containerId, folder)))) return;
   const realPath = await resolveLinks(engine, containerId, folder);
   const container = await engine.findContainer(containerId);
-  if (container && isHidden(container, realPath))
+  if (container && (await isHidden(engine, container, realPath)))
     throw new ZkdError('failure', `the engine cannot create ${folder} in a tmpfs: use another folder, or a volume`);
   const missing: string[] = [];
   for (let path = realPath; path !== '/' && !(await exists(engine, containerId, path)); path = posix.dirname(path))
@@ -49,10 +51,15 @@ async function resolveLinks(engine: Engine, containerId: string, path: string): 
   return resolved;
 }
 
-/** Whether the innermost mount of a folder exists only inside the running container. */
-function isHidden({ volumes, bindMounts = [], tmpfsMounts = [] }: ContainerDetails, folder: string): boolean {
-  const mounts = [...Object.keys(volumes), ...bindMounts, ...tmpfsMounts];
-  const enclosing = mounts.filter((mount) => `${folder}/`.startsWith(posix.join(mount, '/')));
+/** Whether the innermost mount of a path without links exists only inside the running container. */
+async function isHidden(engine: Engine, container: ContainerDetails, path: string): Promise<boolean> {
+  const { id, volumes, bindMounts = [], tmpfsMounts = [] } = container;
+  // The engine reports mount points as they were declared, such as /var/run for /run.
+  const resolveAll = (paths: readonly string[]): Promise<string[]> =>
+    Promise.all(paths.map((mount) => resolveLinks(engine, id, mount)));
+  const inMemory = await resolveAll(tmpfsMounts);
+  const onDisk = await resolveAll([...Object.keys(volumes), ...bindMounts]);
+  const enclosing = [...onDisk, ...inMemory].filter((mount) => `${path}/`.startsWith(posix.join(mount, '/')));
   const [innermost] = enclosing.toSorted((a, b) => b.length - a.length);
-  return innermost === undefined ? RUNTIME_MOUNT.test(folder) : tmpfsMounts.includes(innermost);
+  return innermost === undefined ? RUNTIME_MOUNT.test(path) : inMemory.includes(innermost);
 }

@@ -84,4 +84,14 @@ for (const kind of ['Docker', 'podman'])
       const outcome = await deliver('/tmp/file').then(() => shell('cat /tmp/file'), String);
       expect(outcome).toContain(kind === 'podman' ? 'new\n' : 'cannot write /tmp/file in a tmpfs');
     });
+
+    if (kind === 'Docker')
+      it('counts as a tmpfs also if its mount point is named through a link', async () => {
+        await create({ tmpfs: { '/sbin': '' }, mounts: [{ target: '/sbin/app' }] });
+        await engine.startContainer(id);
+        await shell('ln -s /usr/sbin/own /etc/own', '0');
+        await expect(deliver('/usr/sbin/file')).rejects.toThrow('in a tmpfs');
+        await deliver('/sbin/app/file', '/etc/own');
+        expect(await shell('cat /sbin/app/file /etc/own')).toBe('new\nnew\n');
+      });
   });
