@@ -130,7 +130,7 @@ describe('a project with x-zkd.cluster', () => {
 });
 
 describe('a project with its own ZooKeeper', () => {
-  it('keeps that server running after a change, and moves to an ensemble only with its data', async () => {
+  it('keeps that server running after a change, and prints the steps that recreate it with its data', async () => {
     const project = await createProject(ensembles, { services: { api: worker('api'), zookeeper: SERVER } });
     const server = `${project.name}-zookeeper-1`;
     expect(await fail(project, 'compose up', { ZKD_CLUSTER: 'other' })).toMatchObject({ exitCode: 2 });
@@ -161,6 +161,15 @@ describe('a project with its own ZooKeeper', () => {
     expect(await idOf(server)).not.toBe(id);
     await run(project, `cluster wait --docker ${project.name}/`);
     expect((await run(project, 'znode get /kept --docker .')).stdout).toBe('yes');
+  });
+
+  it('moves to an ensemble only with its data', async () => {
+    const zookeeper = { ...SERVER, volumes: ['data:/data', 'logs:/datalog'] };
+    const volumes = { data: {}, logs: {} };
+    const project = await createProject(ensembles, { services: { api: worker('api'), zookeeper }, volumes });
+    const server = `${project.name}-zookeeper-1`;
+    await run(project, 'compose up');
+    await run(project, 'znode create /kept yes --docker .');
 
     const aliased = { ...SERVER, networks: { default: { aliases: ['zookeeper'] } } };
     for (const services of [{ zookeeper: SERVER }, { old: aliased }]) {

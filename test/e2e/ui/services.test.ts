@@ -98,7 +98,9 @@ it('the view of services lists the containers without a record, and suggests an 
 
   await showView(page, 'services?service=other');
   await see(page, 'No containers of service "other" are registered in /shown, and no agent is running');
-  expect(await page.innerText('main')).not.toContain(service);
+  // The status above this card covers all services.
+  const containers = page.locator('section', { has: page.getByRole('heading', { name: 'Containers', exact: true }) });
+  expect(await containers.innerText()).not.toContain(service);
 
   const agent = startZkd(['containers', 'agent', '--filter', `name=${service}`], { env });
   onTestFinished(async () => {
@@ -111,7 +113,7 @@ it('the view of services lists the containers without a record, and suggests an 
   await see(page, /^(?![^]*not registered)[^]*\trunning\t/);
   await docker('kill', `${service}-1`);
   await see(page, /\texited\t[^]*not registered/);
-  expect(await page.innerText('main')).not.toContain('containers agent');
+  expect(await containers.innerText()).not.toContain('containers agent');
 });
 
 it('the view of services does not call a container unregistered if its record is hidden', async () => {
