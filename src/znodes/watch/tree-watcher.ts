@@ -22,6 +22,8 @@ export class TreeWatcher {
   readonly #refreshes = new Map<string, Refresh>();
   /** Parents of nodes without read permission. */
   readonly #parents = new Set<string>();
+  /** Nodes that the first pass has listed, but not read yet. They may be deleted while the connection is lost. */
+  readonly #unread = new Set<string>();
   #lastPass = 0;
 
   constructor(request: WatchRequest, watchSession: WatchSession, reported: ReportedNodes) {
@@ -85,12 +87,15 @@ export class TreeWatcher {
     if (listed === 'gone' || listed === 'denied') return;
     const { shouldWatch = () => true } = this.#request;
     const children = listed.children.map((name) => joinPath(path, name)).filter(shouldWatch);
+    if (this.#lastPass === 1) for (const child of children) if (!this.#refreshes.has(child)) this.#unread.add(child);
     await Promise.all(children.map((child) => this.#readTree(child)));
   }
 
   /** Reads a node. Returns undefined if it is gone or cannot be read. */
   async #read(path: string): Promise<Stat | undefined> {
     const found = await this.#watchSession.send(path, (session) => session.get(path));
+    const wasUnread = this.#unread.delete(path);
+    if (wasUnread && found === 'gone') this.#reported.assumeExisting(path);
     if (found === 'denied') {
       void this.#watchSession.runInBackground(() => this.#followDeniedChildren(parentPath(path) ?? '/'));
       return undefined;

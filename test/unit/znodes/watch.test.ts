@@ -231,6 +231,19 @@ describe.each(SERVERS)('a lost connection of a server with %o', ({ hasTreeWatche
   });
 });
 
+it('a lost connection hides no deletion of a node that a tree watch has listed, but not yet read', async () => {
+  server.onRequest = ({ method, path, sessionId }) => {
+    if (method !== 'get' || path !== '/app/b') return;
+    server.onRequest = () => undefined;
+    server.disconnect({ id: sessionId });
+    server.remove('/app/b');
+    server.reconnect({ id: sessionId });
+  };
+  const watch = watching('/app', true);
+  await watch.told('start', 'disconnected', 'connected', 'deleted /app/b');
+  watch.stop();
+});
+
 describe.each(SERVERS)('a lost session of a server with %o', ({ hasTreeWatches }) => {
   beforeEach(() => void (server.hasTreeWatches = hasTreeWatches));
 
