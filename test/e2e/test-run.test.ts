@@ -12,6 +12,8 @@ it('SIGTERM to npm test ends its processes, and removes the servers of its tests
     cwd: new URL('../..', import.meta.url),
     env: tree.withMark({ ZKD_KEEP_FAILED: undefined }),
     reject: false,
+    // By default, execa sends SIGKILL five seconds after SIGTERM, and the clean-up can take longer.
+    forceKillAfterDelay: false,
     all: true,
   });
   let ensemble = '';
