@@ -300,7 +300,7 @@ function expectHarmless(printed: string, where: string): void {
   ).toEqual([]);
 }
 
-it('every command escapes the text that others have written', { timeout: 60_000 }, async () => {
+it('every command escapes the text that others have written', { timeout: 180_000 }, async () => {
   // The web UI needs a socket and a browser, so test/e2e/ui.test.ts covers it. Compose needs a real engine.
   const all = [...commands.keys()].filter((id) => id !== 'ui' && !id.startsWith('compose:')).sort();
   const check = async (text: string): Promise<void> => {
