@@ -32,7 +32,10 @@ export class TreeWatcher {
     this.#reported = reported;
   }
 
-  /** Reads the tree now and after each reconnect. `onArmed` is called once no further change can be missed. */
+  /**
+   * Reads the tree now and after each reconnect. `onArmed` is called once the root is read. If the connection is lost
+   * before the first pass has listed a node, a deletion of that node during the outage is missed.
+   */
   async run({ connection, zxid }: TreeWatch, isStart: boolean, onArmed: () => void): Promise<void> {
     if (isStart) this.#reported.startAt(zxid);
     void this.#watchSession.runInBackground(async () => {
